@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { TestContext } from 'node:test'
 import { generateKey } from '../src/services/access/keys.ts'
 import { Gateway } from '../src/api/http/gateway.ts'
-import { fakePorts } from '../test/api/http/fakes.ts'
-import { BY_OPERATOR } from '../test/services/access/open-access.ts'
-import { TestCluster } from '../test/support/cluster.ts'
+import { openPorts } from '../test/api/http/support/test-ports.ts'
+import { BY_OPERATOR } from '../test/support/operator.ts'
 import { parseResponse, quantile } from './support/http-load.ts'
 import { benchOptions } from './support/options.ts'
 
@@ -18,14 +16,12 @@ import { benchOptions } from './support/options.ts'
 const { rounds, requests } = benchOptions({ rounds: 300, requests: 128 }).counts
 const WARM_UP_ROUNDS = 100
 const VALUE = 'x'.repeat(100)
-const NO_HOOKS = { after() {} } as unknown as TestContext
+const cleanUps: (() => unknown)[] = []
 
-/** Starts a gateway whose access control is that of an in-memory broker. */
+/** Starts a gateway in front of a broker in this process. */
 async function startGateway() {
-  const cluster = await TestCluster.start(NO_HOOKS, { size: 1, config: { insecure: true } })
-  const { access } = cluster.services(1)
-  const ports = { ...fakePorts(), access }
-  for (const topic of ['orders', 'hidden']) ports.topics.add(topic)
+  const ports = await openPorts({ after: (hook) => cleanUps.push(hook) })
+  for (const topic of ['orders', 'hidden']) await ports.topics.add(topic)
   const receipt = {
     baseOffset: 0,
     recordCount: 1,
@@ -36,7 +32,7 @@ async function startGateway() {
   ports.log.append = async () => receipt
   const log = { info() {}, warn() {}, error: console.error }
   const gateway = new Gateway(ports, { version: '', metrics: async () => '', log })
-  return { cluster, access, ...(await gateway.listen({ host: '127.0.0.1', port: 0 })) }
+  return { access: ports.access, ...(await gateway.listen({ host: '127.0.0.1', port: 0 })) }
 }
 
 /** Returns a function that sends the request `requests` times, `depth` at once, and returns the microseconds for each. */
@@ -99,9 +95,9 @@ async function compare(name: string, base: Measure, other: Measure): Promise<voi
 }
 
 const open = await startGateway()
-const { cluster, access, port } = await startGateway()
+const { access, port } = await startGateway()
 const spec = { name: 'shop', grants: ['produce:orders'], limits: {} }
-const { text: key, value } = await cluster.finish(access.createKey(spec, BY_OPERATOR))
+const { text: key, value } = await access.createKey(spec, BY_OPERATOR)
 const produce = (depth: number) => ({ line: 'POST /v1/topics/orders/records', status: 201, depth })
 const read = (topic: string, status: number) => ({
   line: `GET /v1/topics/${topic}/records`,

@@ -20,6 +20,7 @@ import { BrokerSecrets, type SecretChange } from './secrets/broker-secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/http/follow/reader-scheduler.ts'
 import { Gateway } from '../api/http/gateway.ts'
+import type { Ports } from '../api/service/ports.ts'
 import type { Pool } from '../base/pools/pool.ts'
 import { ManagementServer } from '../api/http/management.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from '../api/http/options.ts'
@@ -49,6 +50,8 @@ export interface RunningBroker {
   readonly internalPort: number
   /** Undefined without `management.port`. */
   readonly managementPort: number | undefined
+  /** What the API works with. */
+  readonly ports: Ports
   /** Resolves once the broker has registered with the controller. */
   readonly ready: Promise<void>
   stop(): Promise<void>
@@ -235,6 +238,10 @@ class Broker implements RunningBroker {
       this.#management.connections,
       ...services.running.flatMap((service) => service.pools?.() ?? []),
     ]
+  }
+
+  get ports(): Ports {
+    return this.#composition.ports
   }
 
   get publicPort(): number {

@@ -17,8 +17,9 @@ import { decodeFrame } from '../../clients/typescript/src/frames.ts'
 import { SynodError } from '../../src/base/errors.ts'
 import { Gateway } from '../../src/api/http/gateway.ts'
 import type { Topic } from '../../src/base/topic.ts'
+import { BY_OPERATOR } from '../support/operator.ts'
 import { eventually } from '../support/eventually.ts'
-import { fakePorts, type FakePorts } from '../api/http/fakes.ts'
+import { openPorts, type TestPorts } from '../api/http/support/test-ports.ts'
 
 interface Broker {
   readonly gateway: Gateway
@@ -27,17 +28,17 @@ interface Broker {
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
 
-/** A gateway. Several can share one in-memory log, like the brokers of a cluster. */
-async function startBroker(t: TestContext, ports: FakePorts): Promise<Broker> {
+/** A gateway. Several can share one log, like the brokers of a cluster. */
+async function startBroker(t: TestContext, ports: TestPorts): Promise<Broker> {
   const gateway = new Gateway(ports, { version: '0', metrics: () => Promise.resolve(''), log })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })
   t.after(() => gateway.close({ drainMs: 0 }))
   return { gateway, url: `http://127.0.0.1:${port}` }
 }
 
-function put(ports: FakePorts, topic: Topic, count: number): void {
+async function put(ports: TestPorts, topic: Topic, count: number): Promise<void> {
   for (let index = 0; index < count; index++) {
-    ports.log.put(topic, index % topic.partitions.length, [{ value: Buffer.from(`${index}`) }])
+    ;(await ports.log.put(topic, index % topic.partitions.length, [{ value: Buffer.from(`${index}`) }]))
   }
 }
 
@@ -73,7 +74,7 @@ function assertGapless(seen: readonly SynodRecord[], starts: Record<number, numb
 }
 
 test('produces and reads back, with a receipt for each record', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
   const client = createSynodClient(url, { WebSocket })
   await client.createTopic('orders', { partitions: 3 })
@@ -95,16 +96,16 @@ test('produces and reads back, with a receipt for each record', async (t) => {
 })
 
 test('yields every record once and in order while its brokers fail one after the other', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const brokers = [await startBroker(t, ports), await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = ports.topics.add('t', 3)
-  put(ports, topic, 300)
+  const topic = (await ports.topics.add('t', 3))
+  ;(await put(ports, topic, 300))
   const { seen, opened } = read(t, { urls: brokers.map(({ url }) => url), topic: 't' })
   for (const [index, broker] of brokers.slice(0, 2).entries()) {
     await eventually(() => assert.equal(seen.length, 300 * (index + 1)))
-    put(ports, topic, 150)
+    ;(await put(ports, topic, 150))
     await broker.gateway.close({ drainMs: 0 })
-    put(ports, topic, 150)
+    ;(await put(ports, topic, 150))
   }
   await eventually(() => assert.equal(seen.length, 900))
   assertGapless(seen)
@@ -112,33 +113,33 @@ test('yields every record once and in order while its brokers fail one after the
 })
 
 test('skips unreachable brokers', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  put(ports, ports.topics.add('t'), 3)
+  ;(await put(ports, (await ports.topics.add('t')), 3))
   const { seen } = read(t, { urls: ['http://127.0.0.1:1', 'http://127.0.0.1:2', url], topic: 't' })
   await eventually(() => assert.equal(seen.length, 3))
 })
 
 test('latest means where it began, also for partitions that were silent when the connection broke', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = ports.topics.add('t', 3)
-  put(ports, topic, 30)
+  const topic = (await ports.topics.add('t', 3))
+  ;(await put(ports, topic, 30))
   const { seen, opened } = read(t, { urls: brokers.map(({ url }) => url), topic: 't', from: 'latest' })
   await eventually(() => assert.equal(opened.length, 1))
-  ports.log.put(topic, 1, [{ value: Buffer.from('first') }])
+  ;(await ports.log.put(topic, 1, [{ value: Buffer.from('first') }]))
   await eventually(() => assert.equal(seen.length, 1))
   await brokers[0]?.gateway.close({ drainMs: 0 })
-  put(ports, topic, 30)
+  ;(await put(ports, topic, 30))
   await eventually(() => assert.equal(seen.length, 31))
   assertGapless(seen, { 0: 10, 1: 10, 2: 10 })
 })
 
 test('begins at given offsets and in a single partition', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t', 3)
-  put(ports, topic, 30)
+  const topic = (await ports.topics.add('t', 3))
+  ;(await put(ports, topic, 30))
   const given = read(t, { urls: url, topic: 't', from: { 0: 7, 2: 10 } })
   await eventually(() => assert.equal(given.seen.length, 13))
   assertGapless(given.seen, { 0: 7, 2: 10 })
@@ -147,11 +148,11 @@ test('begins at given offsets and in a single partition', async (t) => {
 })
 
 test('ends with the problem from the broker if it cannot continue', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('trimmed')
-  put(ports, topic, 10)
-  ports.log.trim(topic, 0, 5)
+  const topic = (await ports.topics.add('trimmed'))
+  ;(await put(ports, topic, 10))
+  ;(await ports.log.trim(topic, 0, 5))
   for (const [options, code] of [
     [{ topic: 'nowhere' }, 'topic-not-found'],
     [{ topic: 'trimmed', from: { 0: 2 } }, 'offset-trimmed'],
@@ -165,13 +166,13 @@ test('ends with the problem from the broker if it cannot continue', async (t) =>
 })
 
 test('does not mix up a topic with another one of the same name', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  put(ports, ports.topics.add('t'), 5)
+  ;(await put(ports, (await ports.topics.add('t')), 5))
   const { seen, ended } = read(t, { urls: brokers.map(({ url }) => url), topic: 't' })
   await eventually(() => assert.equal(seen.length, 5))
-  await ports.topics.delete('t', undefined)
-  put(ports, ports.topics.add('t'), 9)
+  await ports.topics.delete('t', undefined, BY_OPERATOR)
+  ;(await put(ports, (await ports.topics.add('t')), 9))
   await brokers[0]?.gateway.close({ drainMs: 0 })
   const error = await ended
   assert.ok(error instanceof SynodProblem)
@@ -180,9 +181,9 @@ test('does not mix up a topic with another one of the same name', async (t) => {
 })
 
 test('ends when its signal aborts, and lets its socket go when the loop is left', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { gateway, url } = await startBroker(t, ports)
-  put(ports, ports.topics.add('t'), 3)
+  ;(await put(ports, (await ports.topics.add('t')), 3))
   for await (const record of subscribe({ urls: url, topic: 't', WebSocket })) if (record.offset === 1) break
   await eventually(() => assert.equal(gateway.subscriberCount, 0))
   const abort = new AbortController()
@@ -194,11 +195,11 @@ test('ends when its signal aborts, and lets its socket go when the loop is left'
 })
 
 test('a slow consumer never has more waiting than its credit, and loses nothing', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t')
+  const topic = (await ports.topics.add('t'))
   for (let batch = 0; batch < 20; batch++) {
-    ports.log.put(topic, 0, Array.from({ length: 1_000 }, () => ({ key: 'é', value: Buffer.alloc(10) })))
+    ;(await ports.log.put(topic, 0, Array.from({ length: 1_000 }, () => ({ key: 'é', value: Buffer.alloc(10) }))))
   }
   let receivedCount = 0
   class Counting extends WebSocket {
@@ -224,20 +225,20 @@ test('a slow consumer never has more waiting than its credit, and loses nothing'
 })
 
 test('takes a record that is larger than its credit, and goes on after it', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t')
-  for (const bytes of [10, 5_000, 0, 10, 5_000, 10]) ports.log.put(topic, 0, [{ value: Buffer.alloc(bytes) }])
+  const topic = (await ports.topics.add('t'))
+  for (const bytes of [10, 5_000, 0, 10, 5_000, 10]) (await ports.log.put(topic, 0, [{ value: Buffer.alloc(bytes) }]))
   const { seen } = read(t, { urls: url, topic: 't', credit: { records: 1, bytes: 1 } })
   await eventually(() => assert.equal(seen.length, 6))
   assertGapless(seen)
 })
 
 test('a batch ends at its byte limit without waiting to fill up', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t')
-  for (let index = 0; index < 7; index++) ports.log.put(topic, 0, [{ value: Buffer.alloc(900_000) }])
+  const topic = (await ports.topics.add('t'))
+  for (let index = 0; index < 7; index++) (await ports.log.put(topic, 0, [{ value: Buffer.alloc(900_000) }]))
   const offsets: number[][] = []
   for await (const { records } of createSynodClient(url, { WebSocket }).subscribeBatches('t', { waitMs: 3_600_000 }))
     if (offsets.push(records.map(({ offset }) => offset)) === 2) break
@@ -245,14 +246,14 @@ test('a batch ends at its byte limit without waiting to fill up', async (t) => {
 })
 
 test('fails if the next records are trimmed before it receives them', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t')
-  put(ports, topic, 10)
+  const topic = (await ports.topics.add('t'))
+  ;(await put(ports, topic, 10))
   const { seen, ended } = read(t, { urls: url, topic: 't' })
   await eventually(() => assert.equal(seen.length, 10))
-  put(ports, topic, 10)
-  ports.log.trim(topic, 0, 15)
+  ;(await put(ports, topic, 10))
+  ;(await ports.log.trim(topic, 0, 15))
   const error = await ended
   assert.ok(error instanceof SynodProblem, String(error))
   assert.deepEqual([error.code, error.problem['lost']], ['offset-trimmed', 5])
@@ -276,9 +277,9 @@ class DeadWebSocket implements WebSocketLike {
 }
 
 test('pings a silent broker, and leaves it if there is no response', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  put(ports, ports.topics.add('t'), 3)
+  ;(await put(ports, (await ports.topics.add('t')), 3))
   const dead = new DeadWebSocket()
   let count = 0
   class FirstIsDead extends WebSocket {
@@ -298,9 +299,9 @@ test('pings a silent broker, and leaves it if there is no response', async (t) =
 })
 
 test('leaves a connection that never opens', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  put(ports, ports.topics.add('t'), 3)
+  ;(await put(ports, (await ports.topics.add('t')), 3))
   let count = 0
   class FirstNeverOpens extends WebSocket {
     constructor(target: string, protocol: string) {
@@ -316,9 +317,9 @@ test('leaves a connection that never opens', async (t) => {
 })
 
 test('retries with the same key at other brokers while there is no leader', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = ports.topics.add('t')
+  const topic = (await ports.topics.add('t'))
   let failures = 2
   ports.log.beforeAppend = () => {
     if (failures-- > 0) throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 1 })
@@ -329,13 +330,13 @@ test('retries with the same key at other brokers while there is no leader', asyn
   assert.equal(ports.log.appends.length, 3)
   const keys = ports.log.appends.map(({ idempotency }) => (idempotency?.kind === 'key' ? idempotency.key : ''))
   assert.equal(new Set(keys).size, 1)
-  assert.equal(ports.log.partition(topic, 0).highWatermark, 1)
+  assert.equal((await ports.log.end(topic)), 1)
 })
 
 test('stores records once after a lost response or an unknown outcome', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  const topic = ports.topics.add('t')
+  const topic = (await ports.topics.add('t'))
   let lost = 0
   const client = createSynodClient(url, {
     async fetch(input, init) {
@@ -350,13 +351,13 @@ test('stores records once after a lost response or an unknown outcome', async (t
   const [receipt] = await client.produce('t', [{ text: 'x' }])
   assert.equal(lost, 3)
   assert.deepEqual([receipt?.offset, receipt?.duplicate], [0, true])
-  assert.equal(ports.log.partition(topic, 0).highWatermark, 1)
+  assert.equal((await ports.log.end(topic)), 1)
 })
 
 test('does not retry permanent errors, and gives up after its timeout', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  ports.topics.add('closed', 1, { closed: true })
+  ;(await ports.topics.add('closed', 1, { closed: true }))
   const client = createSynodClient(url)
   await assert.rejects(client.produce('closed', [{ text: 'x' }]), (error) => error instanceof SynodProblem && error.code === 'topic-closed')
   assert.equal(ports.log.appends.length, 1)
@@ -365,9 +366,9 @@ test('does not retry permanent errors, and gives up after its timeout', async (t
 })
 
 test('reports possible side effects if an earlier attempt had an unknown outcome', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  ports.topics.add('t')
+  ;(await ports.topics.add('t'))
   // The delay exceeds the timeout, so the client gives up with this response on any machine.
   ports.log.beforeAppend = () => {
     throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 60_000 })
@@ -385,9 +386,9 @@ test('reports possible side effects if an earlier attempt had an unknown outcome
 })
 
 test('a broker that takes a request and never answers is given up for another one', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  ports.topics.add('t')
+  ;(await ports.topics.add('t'))
   const mute = createServer(() => undefined)
   mute.listen(0, '127.0.0.1')
   await once(mute, 'listening')
@@ -400,9 +401,9 @@ test('a broker that takes a request and never answers is given up for another on
 })
 
 test('the next call begins at another broker when one did not answer within the time of a call', async (t) => {
-  const ports = fakePorts()
+  const ports = (await openPorts(t))
   const { url } = await startBroker(t, ports)
-  ports.topics.add('t')
+  ;(await ports.topics.add('t'))
   let askedCount = 0
   const client = createSynodClient(['http://127.0.0.1:1', url], {
     fetch: (input, init) => {

@@ -74,7 +74,7 @@ test('the document and the server have the same operations', () => {
 
 test('the server accepts exactly the documented methods', async (t) => {
   const { url, ports } = await openGateway(t)
-  ports.log.put(ports.topics.add('orders'), 0, [{ value: 'x' }])
+  await ports.log.put(await ports.topics.add('orders'), 0, [{ value: 'x' }])
   const fill = (path: string) =>
     path
       .replace('{topic}', 'orders')
@@ -97,7 +97,7 @@ test('the server accepts exactly the documented methods', async (t) => {
         known.has(`${method} ${path}`),
         `${method} ${path} -> ${response.status}`,
       )
-      if (method === 'DELETE') ports.log.put(ports.topics.add('orders'), 0, [{ value: 'x' }])
+      if (method === 'DELETE') await ports.log.put(await ports.topics.add('orders'), 0, [{ value: 'x' }])
     }
   }
 })

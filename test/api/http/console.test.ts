@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { get, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { Served } from '../../../src/api/http/console/served.ts'
-import { fakePorts } from './fakes.ts'
+import { openPorts } from './support/test-ports.ts'
 import { openGateway } from './support/open-gateway.ts'
 
-function withMembers(...urls: string[]) {
-  const ports = fakePorts()
+async function withMembers(t: TestContext, ...urls: string[]) {
+  const ports = await openPorts(t)
   const [first] = ports.cluster.brokers()
   assert.ok(first)
   ports.cluster.brokers = () =>
@@ -67,7 +67,7 @@ test('the page may connect to the members, and an odd URL changes neither its po
   const { call } = await openGateway(
     t,
     {},
-    withMembers('https://one.example', 'https://two.example:8443', odd),
+    await withMembers(t, 'https://one.example', 'https://two.example:8443', odd),
   )
   const { headers, text } = await call('GET', '/console/')
   const policy = headers.get('content-security-policy')?.split('; ')
@@ -81,7 +81,7 @@ test('a broker accepts requests from the pages of other members', async (t) => {
   const { call, refused } = await openGateway(
     t,
     {},
-    withMembers('https://one.example', 'https://two.example:8443'),
+    await withMembers(t, 'https://one.example', 'https://two.example:8443'),
   )
   const answer = await call('GET', '/v1/topics', { headers: { Origin: 'https://two.example:8443' } })
   assert.equal(answer.headers.get('access-control-allow-origin'), 'https://two.example:8443')
@@ -94,7 +94,7 @@ test('with console: read-only, only the cluster’s own pages cannot make change
   const { call, refused, url } = await openGateway(
     t,
     options,
-    withMembers('https://one.example', 'https://two.example'),
+    await withMembers(t, 'https://one.example', 'https://two.example'),
   )
   assert.equal(servedIn((await call('GET', '/console/')).text).mode, 'read-only')
   for (const Origin of [url, 'https://two.example']) {
@@ -117,7 +117,7 @@ test('with console: off, the broker says how to turn it on', async (t) => {
 })
 
 test('with console: off, no public page or file names the other members', async (t) => {
-  const ports = withMembers('https://one.example', 'https://two.example')
+  const ports = await withMembers(t, 'https://one.example', 'https://two.example')
   const { call } = await openGateway(t, { console: 'off' }, ports)
   for (const path of ['/', '/docs/api', '/docs/search.json']) {
     const { status, headers, text } = await call('GET', path, { headers: { Accept: 'text/html' } })
@@ -127,7 +127,7 @@ test('with console: off, no public page or file names the other members', async 
 })
 
 test('a hint has the path of the public URL, for a client that came through its proxy', async (t) => {
-  const { url } = await openGateway(t, {}, withMembers('http://localhost:8000/synod'))
+  const { url } = await openGateway(t, {}, await withMembers(t, 'http://localhost:8000/synod'))
   const hintFor = async (host: string) => {
     const answer = await new Promise<IncomingMessage>((resolve) =>
       get(`${url}/v1/topics/a`, { headers: { host } }, resolve),

@@ -102,7 +102,7 @@ test('other origins are rejected before the request runs', async (t) => {
       headers: { Origin: origin },
       body: 'x',
     })
-  assert.equal(ports.topics.createCount, 0)
+  assert.equal(await ports.topics.find('t'), undefined)
   assert.equal(ports.log.appends.length, 0)
 })
 
@@ -129,7 +129,7 @@ test('the broker’s own origin is allowed, and local origins with loopback', as
 
 test('no page can embed a record, or run it as a script or a style', async (t) => {
   const { api, ports } = await openGateway(t)
-  ports.topics.add('t', 1)
+  await ports.topics.add('t', 1)
   await api.post('/v1/topics/t/records').type('text/javascript').send('alert(1)').expect(201)
   const record = '/v1/topics/t/partitions/0/records/0'
   for (const path of [record, '/v1/topics/t/records']) {
@@ -164,7 +164,7 @@ test('a preflight returns the allowed methods and headers', async (t) => {
 
 test('a request target may be absolute, but not ambiguous', async (t) => {
   const { port, ports } = await openGateway(t)
-  ports.topics.add('orders')
+  await ports.topics.add('orders')
   const statusOf = (method: string, path: string) =>
     new Promise<number | undefined>((resolve) => {
       request({ port, host: '127.0.0.1', method, path }, (response) =>

@@ -7,7 +7,7 @@ import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/pri
 import { SynodError } from '../../../src/base/errors.ts'
 import { Gate } from '../../../src/api/http/gate.ts'
 import { eventually } from '../../support/eventually.ts'
-import { failWith } from './fakes.ts'
+import { failWith } from './support/test-ports.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
 import { SessionClient, subscribe } from './ws/session-client.ts'
 
@@ -101,7 +101,7 @@ test('addresses and probes take turns, and callers with credentials or grants do
 
 test('a bug in reporting an error ends only the connection', { timeout: 30_000 }, async (t) => {
   const { ports, port, url, api, logged } = await openGateway(t)
-  ports.topics.add('t')
+  await ports.topics.add('t')
   const connect = (path: string) => new SessionClient(new WebSocket(`ws://127.0.0.1:${port}${path}`))
   const assertLogged = () => {
     const messages = logged.splice(0).map(({ error }) => (error as Error).message)

@@ -5,7 +5,7 @@ import { WebSocket } from 'ws'
 
 import { Gateway } from '../../../src/api/http/gateway.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakePorts, gate } from './fakes.ts'
+import { openPorts, gate } from './support/test-ports.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from './support/open-gateway.ts'
 import { SessionClient } from './ws/session-client.ts'
 
@@ -71,7 +71,7 @@ test('a very slow body is rejected long before the timeout', async (t) => {
     bodyGraceMs: 20,
     bodyBytesPerSecondMin: 1_000_000,
   })
-  ports.topics.add('t')
+  await ports.topics.add('t')
   const { socket, received, closed } = await rawConnection(t, port)
   socket.write(`${POST}Transfer-Encoding: chunked\r\n\r\n`)
   const drip = setInterval(() => socket.write('1\r\nx\r\n'), 5)
@@ -197,9 +197,11 @@ test('the budget holds a body until its record is stored', async (t) => {
 })
 
 test('a stalled response is closed without affecting others', async (t) => {
-  const ports = fakePorts()
+  const ports = await openPorts(t)
   const { port, call } = await openGateway(t, { ...QUICK, responseStallMs: 500 }, ports)
-  ports.log.put(ports.topics.add('t'), 0, [{ value: Buffer.alloc(1_000_000, 120), form: 'bytes' }])
+  await ports.log.put(await ports.topics.add('t'), 0, [
+    { value: Buffer.alloc(1_000_000, 120), form: 'bytes' },
+  ])
   const { socket, closed } = await rawConnection(t, port)
   socket.pause()
   // One write, so that the broker keeps reading. Bytes from the client must not count as progress.
@@ -330,7 +332,7 @@ test('closing aborts requests after the drain time', async (t) => {
 test('listen fails if the port is in use', async (t) => {
   const { port } = await openGateway(t)
   const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
-  const second = new Gateway(fakePorts(), { version: '0', metrics: () => Promise.resolve(''), log })
+  const second = new Gateway(await openPorts(t), { version: '0', metrics: () => Promise.resolve(''), log })
   await assert.rejects(second.listen({ host: '127.0.0.1', port }), { code: 'EADDRINUSE' })
   await second.close({ drainMs: 0 })
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { BY_OPERATOR } from '../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import { SERVICES } from '../../../src/broker/services.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'

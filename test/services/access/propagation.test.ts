@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
 import { ANONYMOUS, type Principal } from '../../../src/services/access/principal.ts'
 import { sleep } from '../../../src/base/time/clock.ts'
-import { BY_OPERATOR } from './open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }

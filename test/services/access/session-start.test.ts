@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/principal.ts'
 import { SynodError } from '../../../src/base/errors.ts'
-import { fakePorts, gate } from '../../api/http/fakes.ts'
+import { openPorts, gate } from '../../api/http/support/test-ports.ts'
 import { startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { openGateway } from '../../api/http/support/open-gateway.ts'
 import { call, json } from '../../system/api.ts'
@@ -18,8 +18,8 @@ const ADA: Principal = {
 }
 
 /** Ports that take until `verified` to check a token, as they do with a JWT. */
-function slowPorts(verified: Promise<void>) {
-  const ports = fakePorts()
+async function slowPorts(t: TestContext, verified: Promise<void>) {
+  const ports = await openPorts(t)
   const check = async (authorization: string) => {
     await verified
     if (authorization === 'Bearer good') return ADA
@@ -35,8 +35,8 @@ function slowPorts(verified: Promise<void>) {
 
 test('frames behind a slow auth wait for it, and are dropped if it fails', async (t) => {
   const { held, release } = gate()
-  const { url, ports } = await openGateway(t, {}, slowPorts(held))
-  const topic = ports.topics.add('t')
+  const { url, ports } = await openGateway(t, {}, await slowPorts(t, held))
+  const topic = await ports.topics.add('t')
   const [good, bad] = [await openSession(t, url), await openSession(t, url)]
   for (const [token, session] of Object.entries({ good, bad })) {
     session.send({ type: 'auth', id: 'a', token })
@@ -53,11 +53,15 @@ test('frames behind a slow auth wait for it, and are dropped if it fails', async
     ['welcome', 'a', '1', '2', '3'],
   )
   assert.equal(await bad.closed, 4501)
-  assert.equal(ports.log.partition(topic, 0).highWatermark, 3)
+  assert.equal(await ports.log.end(topic), 3)
 })
 
 test('only so many sessions may wait for auth: the oldest gives way, unless it has authenticated', async (t) => {
-  const { url } = await openGateway(t, { unauthenticatedSessionsMax: 2 }, slowPorts(Promise.resolve()))
+  const { url } = await openGateway(
+    t,
+    { unauthenticatedSessionsMax: 2 },
+    await slowPorts(t, Promise.resolve()),
+  )
   const [first, second] = [await openSession(t, url), await openSession(t, url)]
   first.send({ type: 'auth', id: 'a', token: 'good' })
   await first.next('authenticated')

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
 import { brokerId } from '../../../src/base/ids.ts'
-import { BY_OPERATOR } from '../access/open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 import { highWatermark, withTopic } from '../../replication/with-topic.ts'
 

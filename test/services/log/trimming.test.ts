@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TopicConfig } from '../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../src/base/topic.ts'
-import { BY_OPERATOR } from '../access/open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 

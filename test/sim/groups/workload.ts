@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { BY_OPERATOR } from '../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import type { StoredRecord } from '../../../src/services/log/port/record.ts'
 import type { Topic } from '../../../src/base/topic.ts'

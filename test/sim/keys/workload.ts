@@ -2,7 +2,7 @@ import { authorOf, type Principal } from '../../../src/services/access/principal
 import { permits } from '../../../src/services/access/requirements.ts'
 import type { Ports } from '../../../src/api/service/ports.ts'
 import type { BrokerId } from '../../../src/base/ids.ts'
-import { BY_OPERATOR } from '../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
 import type { Random } from '../../support/random.ts'
 import { PROGRESS_MAX_MS, type Runner } from '../harness/runner.ts'
 import type { SimulatedBroker } from '../brokers/broker/broker.ts'

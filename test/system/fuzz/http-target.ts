@@ -23,26 +23,27 @@ const JSON_TYPE = 'application/json'
 const RECORD_BYTES_MAX = 2_000
 const REQUEST_BYTES_MAX = 20_000
 
-/** A gateway over fakes, and a count of everything that a request could have changed in it. */
+/** A gateway, and a count of everything that a request could have changed in it. */
 class FuzzedGateway {
   readonly open: OpenGateway
   readonly #topics: readonly Topic[]
 
-  constructor(open: OpenGateway) {
+  constructor(open: OpenGateway, topics: readonly Topic[]) {
     this.open = open
-    this.#topics = [open.ports.topics.add('t', 3), open.ports.topics.add('one')]
+    this.#topics = topics
   }
 
   static async start(scope: Scope): Promise<FuzzedGateway> {
     const bounds = { recordBytesMax: RECORD_BYTES_MAX, requestBytesMax: REQUEST_BYTES_MAX }
-    return new FuzzedGateway(await openGateway(asTestContext(scope), bounds))
+    const open = await openGateway(asTestContext(scope), bounds)
+    return new FuzzedGateway(open, [await open.ports.topics.add('t', 3), await open.ports.topics.add('one')])
   }
 
-  get recordCount(): number {
+  async recordCount(): Promise<number> {
     const { log } = this.open.ports
     let count = 0
     for (const topic of this.#topics)
-      for (const { partition } of topic.partitions) count += log.partition(topic, partition).highWatermark
+      for (const { partition } of topic.partitions) count += await log.end(topic, partition)
     return count
   }
 
@@ -52,12 +53,12 @@ class FuzzedGateway {
 
   /** Sends a request and compares the response with its effects. `call` validates it against the OpenAPI document. */
   async send(path: string, headers: Record<string, string>, body: string | Uint8Array): Promise<Answer> {
-    const before = this.recordCount
+    const before = await this.recordCount()
     const answer = await this.open.call('POST', path, { headers, body })
     const { logged } = this.open
     assert.deepEqual(logged, [], `Internal error: ${JSON.stringify(logged)}`)
     assert.ok(answer.status < 500, `${path} answers ${answer.text}`)
-    const stored = this.recordCount - before
+    const stored = (await this.recordCount()) - before
     assert.equal(this.topicCount, this.#topics.length, 'No topic comes or goes.')
     this.open.ports.log.appends.length = 0
     const { sideEffects } = answer.json() as { sideEffects?: string }
@@ -217,7 +218,7 @@ export const rawHttpTarget: FuzzTarget = {
         const source = new ByteSource(draw)
         const cleanups: (() => void)[] = []
         const own = { after: (run: () => void) => void cleanups.push(run) } as unknown as Scope
-        const before = gateway.recordCount
+        const before = await gateway.recordCount()
         const connection = await rawConnection(asTestContext(own), open.port)
         for (const piece of source.pieces(source.mutate(drawRequest(source)))) connection.socket.write(piece)
         connection.socket.end()
@@ -230,7 +231,7 @@ export const rawHttpTarget: FuzzTarget = {
           statuses.every((status) => status < 500),
           text,
         )
-        if (statuses.every((status) => status >= 400)) assert.equal(gateway.recordCount, before, text)
+        if (statuses.every((status) => status >= 400)) assert.equal(await gateway.recordCount(), before, text)
         assert.deepEqual(open.logged, [], JSON.stringify(open.logged))
       }),
       { numRuns: cases, seed },

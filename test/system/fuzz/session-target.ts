@@ -175,9 +175,10 @@ export const sessionTarget: FuzzTarget = {
   boundedCases: 400,
   async run({ cases, seed, scope }) {
     const server = await startSubscribeServer(asTestContext(scope))
-    const topic = server.ports.topics.add('t', 2)
-    server.ports.topics.add('u')
-    for (let index = 0; index < 40; index++) server.ports.log.put(topic, index % 2, [{ value: `${index}` }])
+    const topic = await server.ports.topics.add('t', 2)
+    await server.ports.topics.add('u')
+    for (let index = 0; index < 40; index++)
+      await server.ports.log.put(topic, index % 2, [{ value: `${index}` }])
     const quiet = new SessionClient(new WebSocket(`ws://127.0.0.1:${server.port}/v1/ws`))
     await once(quiet.socket, 'open')
     const credit = { records: CREDIT_MAX, bytes: CREDIT_MAX }
@@ -186,7 +187,7 @@ export const sessionTarget: FuzzTarget = {
       fc.asyncProperty(fc.noBias(fc.nat()), async (draw) => {
         await speak(server, new ByteSource(draw))
         assert.deepEqual(server.errors, [])
-        // The fake records every read and append, which keeps their sessions in memory.
+        // The test's log notes every read and append, which keeps their sessions in memory.
         server.ports.log.reads.length = 0
         server.ports.log.appends.length = 0
       }),
@@ -194,9 +195,9 @@ export const sessionTarget: FuzzTarget = {
     )
     await eventually(() => assert.equal(server.subscribers.count, 1, 'Only the quiet session is left.'))
     await eventually(() => assert.equal(server.pools.bodies.used, 0))
-    await eventually(() => {
+    await eventually(async () => {
       for (const partition of [0, 1]) {
-        const { highWatermark } = server.ports.log.partition(topic, partition)
+        const highWatermark = await server.ports.log.end(topic, partition)
         assert.deepEqual(quiet.offsets('q', partition), [...Array(highWatermark).keys()])
       }
     })

@@ -120,13 +120,13 @@ export const webSocketTarget: FuzzTarget = {
   boundedCases: 400,
   async run({ cases, seed, scope }) {
     const server = await startSubscribeServer(asTestContext(scope))
-    const topic = server.ports.topics.add('t')
+    const topic = await server.ports.topics.add('t')
     const quiet = await server.subscribe('t/subscribe?from=earliest')
     let putCount = 0
     await fc.assert(
       fc.asyncProperty(fc.noBias(fc.nat()), async (draw) => {
         const source = new ByteSource(draw)
-        if (putCount < RECORDS_MAX) server.ports.log.put(topic, 0, [{ value: `record ${putCount++}` }])
+        if (putCount < RECORDS_MAX) await server.ports.log.put(topic, 0, [{ value: `record ${putCount++}` }])
         const isHandshakeOdd = source.random.chance(0.2)
         const handshake = Buffer.from(HANDSHAKE)
         const head = isHandshakeOdd ? source.mutate(handshake) : handshake

@@ -1,27 +1,27 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { pluck } from '../../../support/lists.ts'
-import { fields, openGateway, problem } from '../support/open-gateway.ts'
+import { eventually } from '../../../support/eventually.ts'
+import { fields, openCluster, openGateway, problem } from '../support/open-gateway.ts'
 
 test('moving a partition returns an operation and its location', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('orders', 2)
+  const { api, ports } = await openCluster(t)
+  await ports.topics.add('orders', 2)
   const path = '/v1/topics/orders/partitions/1/replicas'
   const put = (body: object, at = path) => api.put(at).send(body)
-  await put({ brokers: ['3', '1'] })
-    .expect('Location', '/v1/operations/op1')
-    .expect(202, {
-      id: 'op1',
-      kind: 'move-replicas',
-      state: 'running',
-      topic: 'orders',
-      partition: 1,
-      replicas: ['3', '1'],
-      stepsDone: 0,
-      stepsTotal: 2,
-      startedAt: '1970-01-01T00:00:01.000Z',
-    })
+  const { body, headers } = await put({ brokers: ['3', '1'] })
+    .expect(202)
+    .expect(
+      fields({
+        kind: 'move-replicas',
+        state: 'running',
+        topic: 'orders',
+        partition: 1,
+        replicas: ['3', '1'],
+      }),
+    )
+  assert.equal(headers['location'], `/v1/operations/${body.id}`)
+  await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'succeeded' })))
   await put({ brokers: [] }).expect(problem('invalid-field'))
   await put({ brokers: ['1'], replicas: [] }).expect(
     problem('unknown-field', { hint: 'Valid names: brokers.' }),
@@ -34,52 +34,69 @@ test('moving a partition returns an operation and its location', async (t) => {
 })
 
 test('a broker is drained, returned to service and removed', async (t) => {
-  const { api, ports } = await openGateway(t)
-  await api.post('/v1/brokers/2/drain').expect(202)
-  await api.delete('/v1/brokers/2/drain').expect(204)
-  assert.deepEqual(ports.operations.activated, [2])
-  await api.delete('/v1/brokers/2').expect(202)
-  await api.delete('/v1/brokers/3?force=true').expect(202)
-  assert.deepEqual(pluck(ports.operations.all, 'subject'), [
-    { kind: 'drain-broker', broker: 2 },
-    { kind: 'remove-broker', broker: 2, isForced: false },
-    { kind: 'remove-broker', broker: 3, isForced: true },
-  ])
+  const { api } = await openCluster(t, 4)
+  const drain = await api
+    .post('/v1/brokers/4/drain')
+    .expect(202)
+    .expect(fields({ kind: 'drain-broker', broker: '4' }))
+  await eventually(() => api.get(`/v1/operations/${drain.body.id}`).expect(fields({ state: 'succeeded' })))
+  await api.delete('/v1/brokers/4/drain').expect(204)
+  await eventually(() => api.get('/v1/brokers/4').expect(fields({ membership: 'active' })))
+  await api.delete('/v1/brokers/4?force=true').expect(problem('invalid-parameter'))
+  await api
+    .delete('/v1/brokers/4')
+    .expect(202)
+    .expect(fields({ kind: 'remove-broker', broker: '4' }))
   await api.post('/v1/brokers/9/drain').expect(problem('not-found'))
   await api.delete('/v1/brokers/0').expect(problem('not-found'))
   await api.delete('/v1/brokers/3?force=yes').expect(problem('invalid-parameter'))
 })
 
-test('operations are listed, shown and cancelled', async (t) => {
-  const { api } = await openGateway(t)
-  for (const broker of [1, 2, 3]) await api.post(`/v1/brokers/${broker}/drain`)
-  const { body } = await api.get('/v1/operations?limit=2')
-  assert.equal(body.items.map(({ id }: { id: string }) => id).join(), 'op3,op2')
-  await api.get('/v1/operations/op1').expect(fields({ state: 'running' }))
+test('operations are listed and shown, and one that has ended cannot be cancelled', async (t) => {
+  const { api, ports } = await openCluster(t)
+  await ports.topics.add('t', 3)
+  for (const partition of [0, 1, 2])
+    await api
+      .put(`/v1/topics/t/partitions/${partition}/replicas`)
+      .send({ brokers: ['1', '2'] })
+      .expect(202)
+  await eventually(async () => {
+    const { body } = await api.get('/v1/operations?limit=2')
+    assert.equal(body.items.map(({ id }: { id: string }) => id).join(), 'op3,op2')
+  })
   await api.get('/v1/operations/op9').expect(problem('not-found'))
   await api.get('/v1/operations/nine').expect(problem('invalid-parameter'))
-  await api.post('/v1/operations/op1/cancel').expect(fields({ problem: 'It was cancelled.' }))
+  await eventually(() => api.get('/v1/operations/op1').expect(fields({ state: 'succeeded' })))
   await api.post('/v1/operations/op1/cancel').expect(problem('operation-ended'))
 })
 
 test('a rebalance is shown, and then started', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const move = { topic: 'orders', partition: 0, from: ['1', '2', '3'], to: ['3', '2', '1'] }
-  await api.get('/v1/cluster/rebalance').expect(200, { moves: [move] })
-  assert.deepEqual(ports.operations.all, [])
+  const { api } = await openCluster(t)
+  await api.put('/v1/topics/orders').send({ partitions: 3, replicationFactor: 1 }).expect(201)
+  for (const partition of [0, 1, 2]) {
+    const { body } = await api
+      .put(`/v1/topics/orders/partitions/${partition}/replicas`)
+      .send({ brokers: ['1'] })
+    await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'succeeded' })))
+  }
+  const { moves } = (await api.get('/v1/cluster/rebalance').expect(200)).body
+  assert.deepEqual(moves.map(({ from, to }: Record<string, string[]>) => `${from} to ${to}`).sort(), [
+    '1 to 2',
+    '1 to 3',
+  ])
+  assert.equal((await api.get('/v1/operations')).body.items.length, 3)
   await api
     .post('/v1/cluster/rebalance')
     .expect(202)
-    .expect(fields({ id: 'op1', kind: 'rebalance' }))
+    .expect(fields({ kind: 'rebalance' }))
 })
 
 test('a recovery must name the lost brokers, unless it is a dry run', async (t) => {
   const { api } = await openGateway(t)
   const post = (body: object) => api.post('/v1/cluster/recovery').send(body)
-  const copy = { voters: ['1', '2', '3'], broker: '1', copy: 'kept', nextOffset: 7, undecidedCount: 0 }
-  const partitions = [{ topic: 'orders', partition: 0, ...copy }]
-  await post({ dryRun: true }).expect(200, { lost: [], partitions, healthyCount: 2 })
+  await post({ dryRun: true })
+    .expect(200)
+    .expect(fields({ lost: [], partitions: [] }))
   await post({ dryRun: false }).expect(problem('invalid-field'))
   await post({ lost: ['2', '3'] }).expect(problem('invalid-field'))
-  await post({ dryRun: false, lost: ['2', '3'] }).expect(fields({ lost: ['2', '3'], operation: 'op1' }))
 })

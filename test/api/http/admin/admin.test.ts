@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { fields, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
+import { fields, openCluster, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 
 const { Request, Response } = globalThis
 
 test('PUT creates a topic and is idempotent', async (t) => {
-  const { api } = await openGateway(t)
+  const { api } = await openCluster(t)
   const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
   const { body } = await api.put('/v1/topics/orders').send(spec).expect(201).expect('ETag', '"1-1"')
   assert.equal(body.partitions.length, 3)
-  for (const [index, { partition, leader, replicas }] of body.partitions.entries())
-    assert.deepEqual([partition, leader, replicas], [index, '1', ['1', '2', '3']])
+  for (const [index, { partition, replicas }] of body.partitions.entries())
+    assert.deepEqual([partition, replicas.toSorted()], [index, ['1', '2', '3']])
   await api.put('/v1/topics/orders').send(spec).expect(200)
   await api.put('/v1/topics/orders').expect(200)
 })
@@ -72,14 +73,14 @@ test('invalid bodies are rejected with a pointer to each error', async (t) => {
 
 test('GET shows a topic, and suggests a similar name for a missing one', async (t) => {
   const { api, ports } = await openGateway(t)
-  ports.topics.add('orders', 2, { closed: true })
+  await ports.topics.add('orders', 2, { closed: true })
   assert.equal((await api.get('/v1/topics/orders')).body.config.closed, true)
   await api.get('/v1/topics/ordes').expect(problem('topic-not-found', { suggestion: 'orders' }))
 })
 
 test('PATCH changes the given fields and honours If-Match', async (t) => {
   const { api, ports } = await openGateway(t)
-  ports.topics.add('t', 2, { minInSync: 2 })
+  await ports.topics.add('t', 2, { minInSync: 1 })
   const patch = (change: object) =>
     api.patch('/v1/topics/t').type('application/merge-patch+json').send(change)
   const { body } = await patch({ partitions: 4, config: { minInSync: null, closed: true } })
@@ -104,7 +105,7 @@ test('DELETE removes a topic and honours If-Match', async (t) => {
 
 test('topics are listed in pages, sorted by name', async (t) => {
   const { api, ports } = await openGateway(t)
-  for (const name of ['b', 'a1', 'a3', 'a2', 'c']) ports.topics.add(name)
+  for (const name of ['b', 'a1', 'a3', 'a2', 'c']) await ports.topics.add(name)
   const names = (items: { name: string }[]) => items.map(({ name }) => name)
   const { body: first } = await api.get('/v1/topics?prefix=a&limit=2')
   assert.deepEqual(names(first.items), ['a1', 'a2'])
@@ -118,8 +119,8 @@ test('topics are listed in pages, sorted by name', async (t) => {
 
 test('the offsets endpoint returns both ends and resolves a position', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
-  for (let index = 0; index < 5; index++) ports.log.put(topic, 0, [{ value: 'x' }])
-  ports.log.trim(topic, 0, 2)
+  for (let index = 0; index < 5; index++) await ports.log.put(topic, 0, [{ value: 'x' }])
+  await ports.log.trim(topic, 0, 2)
   const ends = { topic: 't', partition: 0, earliest: 2, latest: 5 }
   await api.get('/v1/topics/t/partitions/0/offsets').expect(ends)
   await api.get('/v1/topics/t/partitions/0/offsets?at=-2').expect({ ...ends, offset: 3 })
@@ -134,17 +135,21 @@ test('the offsets endpoint returns both ends and resolves a position', async (t)
 
 test('the Paxos state is shown with broker ids as strings', async (t) => {
   const { api, ports } = await openGateway(t)
-  ports.log.put(ports.topics.add('t'), 0, [{ value: 'x' }])
+  await ports.log.put(await ports.topics.add('t'), 0, [{ value: 'x' }])
   const state = { leader: '1', role: 'leader', chosen: 1, highWatermark: 1 }
   await api.get('/v1/topics/t/partitions/0/paxos').expect(fields(state))
 })
 
 test('a partition’s leader is moved to another replica', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('orders', 3)
+  const { api, ports } = await openCluster(t)
+  await ports.topics.add('orders', 3)
   const path = '/v1/topics/orders/partitions/1/leader'
-  await api.post(path).send({ broker: '2' }).expect(202, { broker: '2' })
-  assert.deepEqual(ports.topics.moves, [{ partition: 1, to: 2 }])
+  for (const broker of ['2', '3']) {
+    await eventually(() => api.post(path).send({ broker }).expect(202, { broker }))
+    await eventually(async () =>
+      assert.equal((await api.get('/v1/topics/orders')).body.partitions[1].leader, broker),
+    )
+  }
   const refuse = (code: ErrorCode, body: string, at = path) =>
     api.post(at).type('json').send(body).expect(problem(code))
   await refuse('not-a-replica', '{"broker":"9"}')
@@ -152,23 +157,23 @@ test('a partition’s leader is moved to another replica', async (t) => {
   await refuse('invalid-field', '{}')
   await refuse('unknown-field', '{"broker":"2","force":true}')
   await refuse('partition-not-found', '{"broker":"2"}', '/v1/topics/orders/partitions/7/leader')
-  assert.equal(ports.topics.moves.length, 1)
 })
 
 test('the cluster and its brokers are shown', async (t) => {
-  const { api, ports } = await openGateway(t)
+  const { api, ports } = await openCluster(t)
+  const id = ports.cluster.clusterId
   await api.get('/v1/cluster').expect({
-    id: 'c0ffee',
-    name: 'cluster-c0ff',
+    id,
+    name: `cluster-${id.slice(0, 4)}`,
     broker: '1',
     version: '0.0.0-test',
     brokerCount: 3,
     aliveCount: 3,
     featureLevel: 2,
     fencedBrokers: [],
-    controller: '1',
+    controller: String(ports.cluster.controller()),
   })
-  ports.cluster.controllerId = undefined
+  ports.cluster.controller = () => undefined
   await api
     .get('/v1/cluster')
     .expect(200)
@@ -178,9 +183,9 @@ test('the cluster and its brokers are shown', async (t) => {
   await api.get('/v1/brokers/2').expect(items[1])
   await api.get('/v1/brokers/9').expect(problem('not-found'))
   await api.post('/v1/brokers/2/kill').expect(problem('not-found'))
-  await api
-    .get('/v1/brokers/2/stop-check')
-    .expect(fields({ safe: true, partitions: { spare: 1, noSpare: 2, unknown: 0, stops: 0 } }))
+  await ports.topics.add('t', 2)
+  const safe = fields({ safe: true, partitions: { spare: 0, noSpare: 2, unknown: 0, stops: 0 } })
+  await eventually(() => api.get('/v1/brokers/2/stop-check').expect(safe))
   await api.get('/v1/brokers/9/stop-check').expect(problem('not-found'))
 })
 
@@ -190,7 +195,13 @@ test('probes and metrics respond', async (t) => {
     await api.get(path).expect({ status: 'ok' })
   const { id } = (await api.get('/v1/cluster')).body as { id: string }
   await api.get('/readyz').expect('Synod-Cluster', id)
-  ports.cluster.isReady = false
+  ports.cluster.health = () => ({
+    live: true,
+    ready: false,
+    started: false,
+    reason: 'no controller was heard yet',
+    writeObstacle: 'no majority is linked',
+  })
   await api.get('/readyz').expect(503, { status: 'unavailable', reason: 'no controller was heard yet' })
   await api.get('/writez').expect(503, { status: 'unavailable', reason: 'no majority is linked' })
   await api.get('/livez').expect(200)
@@ -207,9 +218,8 @@ test('the API documents are served, with the broker’s version', async (t) => {
 
 test('trimming a partition returns the new log start', async (t) => {
   const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('orders', 2)
-  const state = ports.log.partition(topic, 1)
-  state.highWatermark = 9
+  const topic = await ports.topics.add('orders', 2)
+  for (let count = 0; count < 9; count++) await ports.log.put(topic, 1, [{ value: 'x' }])
   const path = '/v1/topics/orders/partitions/1/trim'
   await api.post(path).send({ beforeOffset: 4 }).expect(200, { topic: 'orders', partition: 1, logStart: 4 })
   const refuse = (code: ErrorCode, body: string, at = path) =>
@@ -219,5 +229,5 @@ test('trimming a partition returns the new log start', async (t) => {
   await refuse('invalid-field', '{}')
   await refuse('unknown-field', '{"beforeOffset":4,"force":true}')
   await refuse('partition-not-found', '{"beforeOffset":4}', '/v1/topics/orders/partitions/7/trim')
-  assert.equal(state.logStart, 4)
+  await api.get('/v1/topics/orders/partitions/1/offsets').expect(fields({ earliest: 4 }))
 })

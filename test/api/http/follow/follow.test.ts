@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { TopicFollower, type Chunk, type FollowOptions } from '../../../../src/api/http/follow/follow.ts'
 import type { Log, ReadRequest } from '../../../../src/services/log/port/log.ts'
@@ -7,7 +7,7 @@ import { SYSTEM_CLOCK } from '../../../../src/base/time/clock.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { turns } from '../../../support/virtual-clock.ts'
-import { fakePorts, type FakePorts } from '../fakes.ts'
+import { openPorts, type TestPorts } from '../support/test-ports.ts'
 import { accountOf } from '../support/accounts.ts'
 import { VirtualTimers } from './virtual-timers.ts'
 
@@ -19,9 +19,9 @@ const defaults: FollowOptions = {
   topics: undefined,
 }
 
-function withTopic(partitions = 1) {
-  const ports = fakePorts()
-  return { ports, topic: ports.topics.add('t', partitions) }
+async function withTopic(t: TestContext, partitions = 1) {
+  const ports = await openPorts(t)
+  return { ports, topic: await ports.topics.add('t', partitions) }
 }
 
 function follow(
@@ -34,9 +34,15 @@ function follow(
   return new TopicFollower(ports.log, topic, map, { ...defaults, ...more })
 }
 
-function fill(ports: FakePorts, topic: Topic, partition: number, batchCount: number, each = 1): void {
+async function fill(
+  ports: TestPorts,
+  topic: Topic,
+  partition: number,
+  batchCount: number,
+  each = 1,
+): Promise<void> {
   for (let batch = 0; batch < batchCount; batch++) {
-    ports.log.put(
+    await ports.log.put(
       topic,
       partition,
       Array.from({ length: each }, (_, index) => ({ value: Buffer.from(`${partition}-${batch}-${index}`) })),
@@ -72,21 +78,21 @@ async function collect(
   return chunks
 }
 
-test('reads a partition in order, from the middle of a batch, and continues as records come', async () => {
-  const { ports, topic } = withTopic()
-  fill(ports, topic, 0, 5, 3)
+test('reads a partition in order, from the middle of a batch, and continues as records come', async (t) => {
+  const { ports, topic } = await withTopic(t)
+  await fill(ports, topic, 0, 5, 3)
   const follower = follow(ports, topic, { 0: 4 })
   await collect(follower, { 0: 4 }, 11)
   const more = collect(follower, { 0: 15 }, 3)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  fill(ports, topic, 0, 1, 3)
+  await fill(ports, topic, 0, 1, 3)
   await more
   follower.stop()
 })
 
-test('partitions take turns: none waits until another is read to its end', async () => {
-  const { ports, topic } = withTopic(3)
-  for (const partition of [0, 1, 2]) fill(ports, topic, partition, 30)
+test('partitions take turns: none waits until another is read to its end', async (t) => {
+  const { ports, topic } = await withTopic(t, 3)
+  for (const partition of [0, 1, 2]) await fill(ports, topic, partition, 30)
   const starts = { 0: 0, 1: 0, 2: 0 }
   const follower = follow(ports, topic, starts, { bytesMax: 300 })
   const chunks = await collect(follower, starts, 90)
@@ -100,12 +106,12 @@ test('partitions take turns: none waits until another is read to its end', async
   follower.stop()
 })
 
-test('a partition that catches up does not delay one at its tail', async () => {
-  const { ports, topic } = withTopic(2)
-  fill(ports, topic, 1, 200)
+test('a partition that catches up does not delay one at its tail', async (t) => {
+  const { ports, topic } = await withTopic(t, 2)
+  await fill(ports, topic, 1, 200)
   const follower = follow(ports, topic, { 0: 0, 1: 0 }, { bytesMax: 200 })
   await collect(follower, { 0: 0, 1: 0 }, 20)
-  fill(ports, topic, 0, 1)
+  await fill(ports, topic, 0, 1)
   for (let chunkCount = 0; ; chunkCount++) {
     assert.ok(chunkCount < 10, 'the new record comes soon')
     if ((await follower.next())?.partition === 0) break
@@ -113,9 +119,9 @@ test('a partition that catches up does not delay one at its tail', async () => {
   follower.stop()
 })
 
-test('reads only when the consumer asks', async () => {
-  const { ports, topic } = withTopic()
-  fill(ports, topic, 0, 100)
+test('reads only when the consumer asks', async (t) => {
+  const { ports, topic } = await withTopic(t)
+  await fill(ports, topic, 0, 100)
   const follower = follow(ports, topic, { 0: 0 }, { bytesMax: 200 })
   await follower.next()
   const readCount = ports.log.reads.length
@@ -124,13 +130,13 @@ test('reads only when the consumer asks', async () => {
   follower.stop()
 })
 
-test('buffers within its limit when many partitions wake while the consumer is busy', async () => {
-  const { ports, topic } = withTopic(50)
+test('buffers within its limit when many partitions wake while the consumer is busy', async (t) => {
+  const { ports, topic } = await withTopic(t, 50)
   const starts = Object.fromEntries(topic.partitions.map(({ partition }) => [partition, 0]))
   const follower = follow(ports, topic, starts, { bytesMax: 300 })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 50))
-  for (const { partition } of topic.partitions) fill(ports, topic, partition, 1)
+  for (const { partition } of topic.partitions) await fill(ports, topic, partition, 1)
   await first
   const readsBefore = ports.log.reads.length
   let takenWithoutReading = 1
@@ -149,17 +155,17 @@ async function collectRest(follower: TopicFollower, count: number): Promise<void
   assert.equal(seen.size, count)
 }
 
-test('stops at the given ends, and never returns later records', async () => {
-  const { ports, topic } = withTopic(3)
-  fill(ports, topic, 0, 4)
-  fill(ports, topic, 1, 2)
+test('stops at the given ends, and never returns later records', async (t) => {
+  const { ports, topic } = await withTopic(t, 3)
+  await fill(ports, topic, 0, 4)
+  await fill(ports, topic, 1, 2)
   const ends = new Map([
     [0, 4],
     [1, 2],
     [2, 0],
   ])
   const follower = follow(ports, topic, { 0: 1, 1: 0, 2: 0 }, { ends })
-  for (const partition of [0, 1, 2]) fill(ports, topic, partition, 3)
+  for (const partition of [0, 1, 2]) await fill(ports, topic, partition, 3)
   const seen: string[] = []
   for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
     for (const offset of offsetsOf(chunk)) seen.push(`${chunk.partition}@${offset}`)
@@ -167,10 +173,10 @@ test('stops at the given ends, and never returns later records', async () => {
   assert.deepEqual(seen.toSorted(), ['0@1', '0@2', '0@3', '1@0', '1@1'])
 })
 
-test('retries with backoff without a leader, and resumes at the next offset', async () => {
+test('retries with backoff without a leader, and resumes at the next offset', async (t) => {
   const timers = new VirtualTimers()
-  const { ports, topic } = withTopic()
-  fill(ports, topic, 0, 3)
+  const { ports, topic } = await withTopic(t)
+  await fill(ports, topic, 0, 3)
   let failures = 7
   ports.log.beforeRead = () => {
     if (failures-- > 0) throw new SynodError(failures % 2 === 0 ? 'no-leader' : 'replica-behind', 'not now')
@@ -193,9 +199,9 @@ test('retries with backoff without a leader, and resumes at the next offset', as
   follower.stop()
 })
 
-test('one partition without a leader does not keep the others from being read', async () => {
-  const { ports, topic } = withTopic(2)
-  fill(ports, topic, 1, 10)
+test('one partition without a leader does not keep the others from being read', async (t) => {
+  const { ports, topic } = await withTopic(t, 2)
+  await fill(ports, topic, 1, 10)
   ports.log.beforeRead = ({ partition }) => {
     if (partition === 0) throw new SynodError('no-leader', 'unknown')
   }
@@ -205,9 +211,9 @@ test('one partition without a leader does not keep the others from being read', 
   follower.stop()
 })
 
-test('throws a permanent error after returning the records before it', async () => {
-  const { ports, topic } = withTopic(2)
-  fill(ports, topic, 0, 1)
+test('throws a permanent error after returning the records before it', async (t) => {
+  const { ports, topic } = await withTopic(t, 2)
+  await fill(ports, topic, 0, 1)
   ports.log.beforeRead = ({ partition }) => {
     if (partition === 1) throw new SynodError('topic-deleted', 'gone')
   }
@@ -217,18 +223,18 @@ test('throws a permanent error after returning the records before it', async () 
   assert.equal(await follower.next(), undefined)
 })
 
-test('reports a trimmed offset instead of skipping it', async () => {
-  const { ports, topic } = withTopic()
-  fill(ports, topic, 0, 10)
-  ports.log.trim(topic, 0, 5)
+test('reports a trimmed offset instead of skipping it', async (t) => {
+  const { ports, topic } = await withTopic(t)
+  await fill(ports, topic, 0, 10)
+  await ports.log.trim(topic, 0, 5)
   await assert.rejects(follow(ports, topic, { 0: 2 }).next(), {
     code: 'offset-trimmed',
     facts: { logStart: 5 },
   })
 })
 
-test('stop cancels a waiting read, and next returns undefined', async () => {
-  const { ports, topic } = withTopic(20)
+test('stop cancels a waiting read, and next returns undefined', async (t) => {
+  const { ports, topic } = await withTopic(t, 20)
   const follower = follow(
     ports,
     topic,
@@ -241,8 +247,8 @@ test('stop cancels a waiting read, and next returns undefined', async () => {
   await eventually(() => assert.equal(ports.log.waitingCount, 0))
 })
 
-test('an idle follower costs one waiting read per partition', async () => {
-  const { ports, topic } = withTopic(3)
+test('an idle follower costs one waiting read per partition', async (t) => {
+  const { ports, topic } = await withTopic(t, 3)
   const follower = follow(ports, topic, { 0: 0, 1: 0, 2: 0 })
   const waiting = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 3))
@@ -251,9 +257,9 @@ test('an idle follower costs one waiting read per partition', async () => {
   await waiting
 })
 
-test('does not spin when reads come back empty without having waited', async () => {
+test('does not spin when reads come back empty without having waited', async (t) => {
   const timers = new VirtualTimers()
-  const { ports, topic } = withTopic()
+  const { ports, topic } = await withTopic(t)
   let readCount = 0
   const log: Log = {
     append: (request) => ports.log.append(request),
@@ -272,22 +278,22 @@ test('does not spin when reads come back empty without having waited', async () 
   await waiting
 })
 
-test('notices partitions that are added and reads them from their first record', async () => {
+test('notices partitions that are added and reads them from their first record', async (t) => {
   const timers = new VirtualTimers()
-  const { ports, topic } = withTopic(1)
+  const { ports, topic } = await withTopic(t, 1)
   const follower = follow(ports, topic, { 0: 0 }, { timers, topics: ports.topics })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  const grown = await ports.topics.alter('t', { config: {}, partitions: 2 }, undefined)
-  ports.log.put(grown, 1, [{ value: Buffer.from('early') }])
+  const grown = await ports.topics.change('t', {}, 2)
+  await ports.log.put(grown, 1, [{ value: Buffer.from('early') }])
   assert.equal((await first)?.partition, 1, 'No time has passed.')
   follower.stop()
   assert.equal(ports.topics.watchers.size, 0)
 })
 
-test('fails rather than leave out an offset', async () => {
-  const { ports, topic } = withTopic()
-  fill(ports, topic, 0, 3)
-  ports.log.partition(topic, 0).batches.splice(1, 1)
+test('fails rather than leave out an offset', async (t) => {
+  const { ports, topic } = await withTopic(t)
+  await fill(ports, topic, 0, 3)
+  ports.log.afterRead = (result) => ({ ...result, batches: result.batches.toSpliced(1, 1) })
   await assert.rejects(follow(ports, topic, { 0: 0 }).next(), { name: 'InvariantError' })
 })

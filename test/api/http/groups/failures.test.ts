@@ -7,7 +7,7 @@ import type { GatewayOptions } from '../../../../src/api/http/options.ts'
 import type { ConsumerGroups, Fetched, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import type { ParkedRecord } from '../../../../src/services/groups/port/status.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { fakePorts } from '../fakes.ts'
+import { openPorts } from '../support/test-ports.ts'
 import { fields, openGateway, problem, rawConnection } from '../support/open-gateway.ts'
 
 // A real broker cannot be made to fail at these exact moments, so these tests script the port.
@@ -46,8 +46,8 @@ async function open(t: TestContext, script: Partial<ConsumerGroups>, options: Pa
   const settlements: Settlement[] = []
   const settle: ConsumerGroups['settle'] = (_, settlement) =>
     Promise.resolve({ settled: settlements.push(settlement), lost: [], leaseMs: undefined })
-  const ports = { ...fakePorts(), groups: { settle, ...script } as ConsumerGroups }
-  ports.topics.add('t')
+  const ports = { ...(await openPorts(t)), groups: { settle, ...script } as ConsumerGroups }
+  await ports.topics.add('t')
   return { ...(await openGateway(t, options, ports)), settlements }
 }
 

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 
 import { brokerId } from '../../../../src/base/ids.ts'
 import { pluck } from '../../../support/lists.ts'
-import { failWith } from '../fakes.ts'
+import { failWith } from '../support/test-ports.ts'
 import { openGateway, openWithTopic, type ProblemBody } from '../support/open-gateway.ts'
 
 const RECORDS = '/v1/topics/t/records'
@@ -12,7 +12,7 @@ const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
 
 test('the body is the value, and curl’s default content type counts as none', async (t) => {
   const { call, ports } = await openGateway(t)
-  ports.topics.add('greetings')
+  await ports.topics.add('greetings')
   const answer = await call('POST', '/v1/topics/greetings/records', { body: 'hello', headers: FORM_TYPE })
   assert.equal(answer.status, 201)
   assert.equal(answer.headers.get('synod-leader'), '1')
@@ -85,7 +85,7 @@ test('a missing topic is rejected with the command that creates it', async (t) =
   const { refused, ports, url } = await openGateway(t)
   const none = await refused('topic-not-found', 'POST', '/v1/topics/orders/records', { body: 'x' })
   assert.ok(none.hint.includes(`curl -X PUT ${url}/v1/topics/orders`))
-  ports.topics.add('orders')
+  await ports.topics.add('orders')
   const near = await refused('topic-not-found', 'POST', '/v1/topics/order/records', { body: 'x' })
   assert.ok(near.hint.includes("Did you mean 'orders'?"))
   assert.equal(ports.log.appends.length, 0)
@@ -97,7 +97,6 @@ test('concurrent requests auto-create a topic once', async (t) => {
     [1, 2, 3, 4].map(() => call('POST', '/v1/topics/fresh/records', { body: 'x' })),
   )
   assert.deepEqual(pluck(answers, 'status'), [201, 201, 201, 201])
-  assert.ok(ports.topics.createCount >= 1)
   assert.equal(ports.topics.list({ prefix: '', after: '', limit: 10 }).length, 1)
   await refused('invalid-parameter', 'POST', '/v1/topics/-bad/records', { body: 'x' })
 })
@@ -184,8 +183,8 @@ test('inconsistent idempotency fields are rejected before anything is stored', a
 
 test('Expected-Offset appends at that position only, and needs one partition', async (t) => {
   const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('one')
-  ports.topics.add('many', 4)
+  await ports.topics.add('one')
+  await ports.topics.add('many', 4)
   const headers = { 'Expected-Offset': '0' }
   assert.equal((await call('POST', '/v1/topics/one/records', { body: 'x', headers })).status, 201)
   const late = await refused('offset-mismatch', 'POST', '/v1/topics/one/records', { body: 'x', headers })
@@ -211,8 +210,8 @@ test('acks is passed to the log, and unknown values are rejected', async (t) => 
 
 test('a record that is larger than its topic allows is rejected, key and headers counted', async (t) => {
   const { call, refused, ports } = await openGateway(t, { recordBytesMax: 2_000 })
-  ports.topics.add('t', 1, { recordBytesMax: 100 })
-  ports.topics.add('wide', 1)
+  await ports.topics.add('t', 1, { recordBytesMax: 100 })
+  await ports.topics.add('wide', 1)
   assert.equal((await call('POST', RECORDS, { body: 'x'.repeat(100) })).status, 201)
   await refused('record-too-large', 'POST', '/v1/topics/t/records?key=k', { body: 'x'.repeat(100) })
   assert.equal((await call('POST', '/v1/topics/wide/records', { body: 'x'.repeat(2_000) })).status, 201)

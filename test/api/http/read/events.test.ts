@@ -6,7 +6,8 @@ import { encodeCursor } from '../../../../src/api/http/follow/cursor.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startHttpServer } from '../../../support/http-server.ts'
 import { pluck } from '../../../support/lists.ts'
-import { failWith, fakeContext, fakePorts } from '../fakes.ts'
+import { contextOf } from '../support/context.ts'
+import { failWith, openPorts } from '../support/test-ports.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
 
@@ -43,8 +44,8 @@ async function listen(t: TestContext, url: string, headers: Record<string, strin
 
 test('each record is an event, and the id of the last one resumes exactly after it', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, { partitions: 2 })
-  ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
-  ports.log.put(topic, 1, [{ value: '{"x":\n1}', form: 'json' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+  await ports.log.put(topic, 1, [{ value: '{"x":\n1}', form: 'json' }])
   const first = await listen(t, `${url}${EVENTS}?from=earliest`)
   assert.equal(first.response.headers.get('content-type'), 'text/event-stream')
   assert.equal(first.response.headers.get('x-accel-buffering'), 'no')
@@ -61,21 +62,21 @@ test('each record is an event, and the id of the last one resumes exactly after 
 
 test('a client that disconnects before the first record resumes at its start position', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'old' }])
+  await ports.log.put(topic, 0, [{ value: 'old' }])
   const first = await listen(t, `${url}${EVENTS}`)
   await eventually(() => assert.match(first.text(), /^id: \S+\n\n/))
   first.leave()
-  ports.log.put(topic, 0, [{ value: 'missed' }])
+  await ports.log.put(topic, 0, [{ value: 'missed' }])
   const id = /^id: (\S+)/.exec(first.text())?.[1] ?? ''
   const again = await listen(t, `${url}${EVENTS}`, { 'Last-Event-ID': id })
   await eventually(() => assert.deepEqual(pluck(again.records(), 'place'), ['0@1']))
 })
 
 test('a comment is sent after every 15 idle seconds', async (t) => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const ports = await openPorts(t)
+  const topic = await ports.topics.add('t')
   const timers = new VirtualTimers()
-  const context = { ...fakeContext(ports), path: EVENTS, params: ['t'] }
+  const context = { ...contextOf(ports), path: EVENTS, params: ['t'] }
   const { url } = await startHttpServer(t, (request, response) => {
     void handleEvents(request, response, context, { timers, query: new Map() })
   })
@@ -86,7 +87,7 @@ test('a comment is sent after every 15 idle seconds', async (t) => {
   await timers.advance(1)
   await eventually(() => assert.equal(beats(), 1))
   await timers.advance(10_000)
-  ports.log.put(topic, 0, [{ value: 'x' }])
+  await ports.log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.equal(seen.records().length, 1))
   await timers.advance(14_999)
   assert.equal(beats(), 1)
@@ -96,11 +97,11 @@ test('a comment is sent after every 15 idle seconds', async (t) => {
 
 test('a failure is an event after the headers, and a status before them', async (t) => {
   const { url, refused, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   const seen = await listen(t, `${url}${EVENTS}?from=earliest`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   ports.log.beforeRead = failWith('topic-deleted', 'Gone.')
-  ports.log.put(topic, 0, [{ value: 'b' }])
+  await ports.log.put(topic, 0, [{ value: 'b' }])
   await eventually(() =>
     assert.match(seen.text(), /event: problem\ndata: \{.*"code":"topic-deleted".*\}\n\n$/),
   )
@@ -126,19 +127,19 @@ test('a trim that overtakes an open stream is a reset, and the stream goes on', 
   const { url, ports, topic } = await openWithTopic(t)
   const seen = await listen(t, `${url}${EVENTS}`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  ports.log.beforeRead = () => {
+  ports.log.beforeRead = async () => {
     ports.log.beforeRead = () => undefined
-    for (const value of ['b', 'c', 'd']) ports.log.put(topic, 0, [{ value }])
-    ports.log.trim(topic, 0, 3)
+    for (const value of ['b', 'c', 'd']) await ports.log.put(topic, 0, [{ value }])
+    await ports.log.trim(topic, 0, 3)
   }
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   await eventually(() => assert.match(seen.text(), /"a"[^]*event: reset\ndata: .*"lost":2,[^]*"d"/))
   assert.deepEqual(pluck(seen.records(), 'place'), ['0@0', '0@3'])
 })
 
 test('an id beyond the end of a restored topic is a reset', async (t) => {
   const { url, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   const id = encodeCursor({
     topicId: topic.id,
     isWholeTopic: true,

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
+import type { Topic } from '../../../../src/base/topic.ts'
+import { readAll } from '../../../support/cluster.ts'
+import type { TestPorts } from '../support/test-ports.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
@@ -16,10 +19,22 @@ interface Page {
 
 const RECORDS = '/v1/topics/t/partitions/0/records'
 
+/** Stores ten records, each in a millisecond of its own, and returns their times. */
+async function putTen(ports: TestPorts, topic: Topic): Promise<string[]> {
+  const times: string[] = []
+  for (let offset = 0; offset < 10; offset++) {
+    await ports.log.put(topic, 0, [{ value: String(offset) }])
+    const { appendedAtMs } = (await ports.log.read({ ...readAll(topic), fromOffset: offset })).batches[0]!
+    times.push(new Date(appendedAtMs).toISOString())
+    await eventually(() => assert.ok(Date.now() > appendedAtMs + 1))
+  }
+  return times
+}
+
 test('a page begins at the earliest record and says where the next one begins', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   for (let batch = 0; batch < 5; batch++)
-    ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+    await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const offsets: number[] = []
   let next = 0
   for (let page = 0; page < 4; page++) {
@@ -34,9 +49,7 @@ test('a page begins at the earliest record and says where the next one begins', 
 
 test('every form of from is resolved', async (t) => {
   const { api, refused, ports, topic } = await openWithTopic(t)
-  let nowMs = Date.UTC(2026, 0, 1)
-  ports.log.nowMs = () => nowMs
-  for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
+  const times = await putTen(ports, topic)
   const first = async (from: string) =>
     (await api.get(`${RECORDS}?from=${encodeURIComponent(from)}`)).body.records[0]?.offset
   assert.deepEqual(
@@ -46,7 +59,7 @@ test('every form of from is resolved', async (t) => {
       await first('7'),
       await first('-3'),
       await first('0@4'),
-      await first('time:2026-01-01T00:00:05.500Z'),
+      await first(`time:${times[6]}`),
     ],
     [0, undefined, 7, 7, 4, 6],
   )
@@ -65,8 +78,8 @@ test('a page may be empty, but an offset out of range is an error', async (t) =>
     logStart: 0,
     upToDate: true,
   })
-  for (let index = 0; index < 5; index++) ports.log.put(topic, 0, [{ value: 'x' }])
-  ports.log.trim(topic, 0, 3)
+  for (let index = 0; index < 5; index++) await ports.log.put(topic, 0, [{ value: 'x' }])
+  await ports.log.trim(topic, 0, 3)
   await api.get(`${RECORDS}?from=6`).expect(problem('offset-out-of-range', { highWatermark: 5 }))
   await api.get(`${RECORDS}?from=2`).expect(problem('offset-trimmed', { logStart: 3 }))
   assert.equal((await api.get(RECORDS)).body.records[0]?.offset, 3)
@@ -74,7 +87,7 @@ test('a page may be empty, but an offset out of range is an error', async (t) =>
 
 test('the cursor of a page works with every read endpoint', async (t) => {
   const { api, call, url, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const { cursor } = (await api.get(`${RECORDS}?limit=2`)).body as Page
   const rest = (await api.get(`${RECORDS}?from=cursor:${cursor}`)).body as Page
   assert.deepEqual(pluck(rest.records, 'offset'), [2])
@@ -89,7 +102,7 @@ test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => 
   const { cursor } = (await api.get(RECORDS)).body as Page
   await api.get(`${RECORDS}?from=cursor:${cursor.slice(1)}`).expect(problem('invalid-cursor'))
   await api.delete('/v1/topics/t')
-  ports.topics.add('t')
+  await ports.topics.add('t')
   for (const path of [RECORDS, '/v1/topics/t/stream', '/v1/topics/t/partitions/0/offsets'])
     await refused(
       'topic-deleted',
@@ -100,13 +113,11 @@ test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => 
 
 test('until ends a page before its record, in every form', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
-  let nowMs = Date.UTC(2026, 0, 1)
-  ports.log.nowMs = () => nowMs
-  for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
+  const times = await putTen(ports, topic)
   const page = async (query: string) => (await api.get(`${RECORDS}?${query}`)).body as Page
   const next = async (query: string) => (await page(query)).nextOffset
   assert.equal(await next('from=2&until=5'), 5)
-  assert.equal(await next('until=time:2026-01-01T00:00:03Z'), 3)
+  assert.equal(await next(`until=time:${times[3]}`), 3)
   assert.equal(await next('from=3&until=latest'), 10)
   assert.equal(await next('until=-4'), 6)
   assert.equal(await next('from=7&until=3&wait=60s'), 7)
@@ -119,14 +130,14 @@ test('until ends a page before its record, in every form', async (t) => {
 
 test('a complete page between two offsets has an ETag and no live fields', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
-  for (let index = 0; index < 10; index++) ports.log.put(topic, 0, [{ value: String(index) }])
+  for (let index = 0; index < 10; index++) await ports.log.put(topic, 0, [{ value: String(index) }])
   const first = await call('GET', `${RECORDS}?from=2&until=5`)
   const etag = first.headers.get('etag') ?? ''
   assert.match(etag, /^"[^"]+"$/)
   assert.equal(first.headers.get('cache-control'), 'no-cache')
   assert.equal(first.headers.get('vary'), 'Origin')
   assert.deepEqual(Object.keys(first.json() as Page), ['records', 'nextOffset', 'upToDate', 'cursor'])
-  ports.log.put(topic, 0, [{ value: 'more' }])
+  await ports.log.put(topic, 0, [{ value: 'more' }])
   const again = await call('GET', `${RECORDS}?from=2&until=5`)
   assert.deepEqual(again.bytes, first.bytes)
   assert.equal(again.headers.get('etag'), etag)
@@ -142,7 +153,7 @@ test('a complete page between two offsets has an ETag and no live fields', async
 
 test('a page that may still change is not kept by caches', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
-  for (let index = 0; index < 10; index++) ports.log.put(topic, 0, [{ value: String(index) }])
+  for (let index = 0; index < 10; index++) await ports.log.put(topic, 0, [{ value: String(index) }])
   for (const query of [
     'from=2',
     'from=2&limit=3',
@@ -167,7 +178,7 @@ test('a page that may still change is not kept by caches', async (t) => {
 
 test('maxBytes ends a page, but one record always fits', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
-  ports.log.put(
+  await ports.log.put(
     topic,
     0,
     Array.from({ length: 10 }, () => ({ value: 'x'.repeat(100) })),
@@ -182,7 +193,7 @@ test('a long poll returns the first record, or an empty page on timeout', async 
   assert.deepEqual((await api.get(`${RECORDS}?wait=20ms`)).body.records, [])
   const waiting = call('GET', `${RECORDS}?wait=60`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  ports.log.put(topic, 0, [{ value: 'news' }])
+  await ports.log.put(topic, 0, [{ value: 'news' }])
   assert.equal(((await waiting).json() as Page).records[0]?.text, 'news')
 })
 

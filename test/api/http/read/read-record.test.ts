@@ -25,7 +25,7 @@ test('a value comes back as it was sent, with its type, key, time and headers', 
 
 test('a timestamp is clamped to the year 9999', async (t) => {
   const { api, ports } = await openGateway(t)
-  ports.log.put(ports.topics.add('t'), 0, [{ value: 'x', timestampMs: Date.UTC(10_000, 0, 1) }])
+  await ports.log.put(await ports.topics.add('t'), 0, [{ value: 'x', timestampMs: Date.UTC(10_000, 0, 1) }])
   await api.get('/v1/topics/t/partitions/0/records/0').expect('Record-Timestamp', '9999-12-31T23:59:59.999Z')
 })
 
@@ -37,7 +37,7 @@ test('an HTML value cannot run in the broker’s origin', async (t) => {
 
 test('the content type defaults by form, and a tombstone has no body', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [
+  await ports.log.put(topic, 0, [
     { value: '{}', form: 'json' },
     { value: 'x' },
     { value: new Uint8Array([255]), form: 'bytes' },
@@ -54,8 +54,8 @@ test('the content type defaults by form, and a tombstone has no body', async (t)
 test('a record that only the leader has yet is found', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   const read = ports.log.read.bind(ports.log)
-  ports.log.read = (request) => {
-    if (request.freshness?.consistency === 'linearizable') ports.log.put(topic, 0, [{ value: 'new' }])
+  ports.log.read = async (request) => {
+    if (request.freshness?.consistency === 'linearizable') await ports.log.put(topic, 0, [{ value: 'new' }])
     return read(request)
   }
   await api.get('/v1/topics/t/partitions/0/records/0').expect(200, 'new')
@@ -63,16 +63,16 @@ test('a record that only the leader has yet is found', async (t) => {
 
 test('HEAD returns only the headers', async (t) => {
   const { call, ports } = await openGateway(t)
-  ports.log.put(ports.topics.add('t'), 0, [{ value: 'hello' }])
+  await ports.log.put(await ports.topics.add('t'), 0, [{ value: 'hello' }])
   const answer = await call('HEAD', '/v1/topics/t/partitions/0/records/0')
   assert.deepEqual([answer.status, answer.headers.get('content-length'), answer.text], [200, '5', ''])
 })
 
 test('a future, trimmed or malformed offset is rejected', async (t) => {
   const { api, refused, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }])
-  ports.log.put(topic, 0, [{ value: 'b' }])
-  ports.log.trim(topic, 0, 1)
+  await ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'b' }])
+  await ports.log.trim(topic, 0, 1)
   const ahead = await refused('offset-out-of-range', 'GET', '/v1/topics/t/partitions/0/records/2')
   assert.equal(ahead['highWatermark'], 2)
   await api.get('/v1/topics/t/partitions/0/records/0').expect(problem('offset-trimmed', { logStart: 1 }))
@@ -82,7 +82,7 @@ test('a future, trimmed or malformed offset is rejected', async (t) => {
 
 test('a value has an ETag and supports If-None-Match', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])
   const first = await call('GET', '/v1/topics/t/partitions/0/records/0')
   const etag = first.headers.get('etag') ?? ''
   assert.equal(first.headers.get('cache-control'), 'no-cache')

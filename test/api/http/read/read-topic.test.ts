@@ -22,10 +22,10 @@ function places({ records }: Page): string[] {
 
 test('pages over all partitions show each record once, in order within its partition', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 12)
+  const topic = await gateway.ports.topics.add('t', 12)
   for (let partition = 0; partition < 12; partition++)
     for (let offset = 0; offset <= partition; offset++)
-      gateway.ports.log.put(topic, partition, [{ value: `${partition}` }])
+      await gateway.ports.log.put(topic, partition, [{ value: `${partition}` }])
   const seen: string[] = []
   let page = await pageOf(gateway, '?limit=7')
   for (; !page.upToDate; page = await pageOf(gateway, `?limit=7&cursor=${page.cursor}`)) {
@@ -46,9 +46,9 @@ test('pages over all partitions show each record once, in order within its parti
 
 test('a busy partition does not starve the others', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 3)
-  for (let index = 0; index < 50; index++) gateway.ports.log.put(topic, 0, [{ value: 'x' }])
-  gateway.ports.log.put(topic, 2, [{ value: 'y' }])
+  const topic = await gateway.ports.topics.add('t', 3)
+  for (let index = 0; index < 50; index++) await gateway.ports.log.put(topic, 0, [{ value: 'x' }])
+  await gateway.ports.log.put(topic, 2, [{ value: 'y' }])
   const first = await pageOf(gateway, '?limit=5')
   assert.deepEqual(new Set(first.records.map(({ partition }) => partition)), new Set([0]))
   const second = await pageOf(gateway, `?limit=5&cursor=${first.cursor}`)
@@ -58,25 +58,25 @@ test('a busy partition does not starve the others', async (t) => {
 
 test('a partition whose record does not fit goes first on the next page', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 2)
+  const topic = await gateway.ports.topics.add('t', 2)
   const value = 'x'.repeat(600)
-  const grow = () => gateway.ports.log.put(topic, 0, [{ value }])
-  grow()
-  gateway.ports.log.put(topic, 1, [{ value }])
+  const grow = async () => await gateway.ports.log.put(topic, 0, [{ value }])
+  await grow()
+  await gateway.ports.log.put(topic, 1, [{ value }])
   const first = await pageOf(gateway, '?maxBytes=1000')
   assert.deepEqual(places(first), ['0@0'])
-  grow()
+  await grow()
   assert.deepEqual(places(await pageOf(gateway, `?maxBytes=1000&cursor=${first.cursor}`)), ['1@0'])
 })
 
 test('a long poll returns the first record of any partition, or an empty page on timeout', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 4)
+  const topic = await gateway.ports.topics.add('t', 4)
   assert.deepEqual((await pageOf(gateway, '?wait=20ms')).records, [])
   const { cursor } = await pageOf(gateway, '?from=latest')
   const waiting = pageOf(gateway, `?wait=60s&cursor=${cursor}`)
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 4))
-  gateway.ports.log.put(topic, 3, [{ value: 'news' }])
+  await gateway.ports.log.put(topic, 3, [{ value: 'news' }])
   assert.deepEqual(places(await waiting), ['3@0'])
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 0))
 })
@@ -84,18 +84,18 @@ test('a long poll returns the first record of any partition, or an empty page on
 test('a long poll returns a record of a partition that was added while it waited', async (t) => {
   const gateway = await openGateway(t)
   const { topics, log } = gateway.ports
-  topics.add('t')
+  await topics.add('t')
   const waiting = pageOf(gateway, '?wait=60s')
   await eventually(() => assert.equal(log.waitingCount, 1))
-  log.put(await topics.alter('t', { config: {}, partitions: 2 }, undefined), 1, [{ value: 'news' }])
+  await log.put(await topics.change('t', {}, 2), 1, [{ value: 'news' }])
   assert.deepEqual(places(await waiting), ['1@0'])
   assert.equal(topics.watchers.size, 0)
 })
 
 test('no page from a partial copy is up to date, or names a high watermark', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
-  ports.log.put(topic, 0, [{ value: 'a' }])
-  ports.log.isPartial = true
+  await ports.log.put(topic, 0, [{ value: 'a' }])
+  ports.log.afterRead = (result) => ({ ...result, isPartial: true })
   for (const path of [RECORDS, '/v1/topics/t/partitions/0/records']) {
     const page = (await call('GET', path)).json() as Page & { highWatermark?: number }
     assert.deepEqual([page.records.length, page.upToDate, page.highWatermark], [1, false, undefined])
@@ -119,9 +119,9 @@ test('a shutdown or a disconnect ends a long poll', async (t) => {
 
 test('every form of from is resolved in each partition', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 2)
+  const topic = await gateway.ports.topics.add('t', 2)
   for (const partition of [0, 1])
-    for (let index = 0; index < 3; index++) gateway.ports.log.put(topic, partition, [{ value: 'x' }])
+    for (let index = 0; index < 3; index++) await gateway.ports.log.put(topic, partition, [{ value: 'x' }])
   assert.deepEqual(places(await pageOf(gateway, '?from=-1')), ['0@2', '1@2'])
   assert.deepEqual(places(await pageOf(gateway, '?from=1@2')), ['0@0', '0@1', '0@2', '1@2'])
   assert.deepEqual(places(await pageOf(gateway, '?from=latest')), [])
@@ -132,10 +132,10 @@ test('every form of from is resolved in each partition', async (t) => {
 
 test('a trimmed or future position is an error', async (t) => {
   const gateway = await openGateway(t)
-  const topic = gateway.ports.topics.add('t', 2)
+  const topic = await gateway.ports.topics.add('t', 2)
   const { cursor } = await pageOf(gateway)
-  for (let index = 0; index < 3; index++) gateway.ports.log.put(topic, 1, [{ value: 'x' }])
-  gateway.ports.log.trim(topic, 1, 2)
+  for (let index = 0; index < 3; index++) await gateway.ports.log.put(topic, 1, [{ value: 'x' }])
+  await gateway.ports.log.trim(topic, 1, 2)
   assert.equal((await gateway.refused('offset-trimmed', 'GET', `${RECORDS}?cursor=${cursor}`))['logStart'], 2)
   await gateway.refused('offset-out-of-range', 'GET', `${RECORDS}?from=0@9`)
 })

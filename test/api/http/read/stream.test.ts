@@ -8,7 +8,8 @@ import type { Timers } from '../../../../src/base/time/clock.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startHttpServer } from '../../../support/http-server.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
-import { failWith, fakeContext, fakePorts } from '../fakes.ts'
+import { contextOf } from '../support/context.ts'
+import { failWith, openPorts } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
@@ -17,14 +18,14 @@ const text = (value: string) => [{ value: Buffer.from(value) }]
 
 /** A bare server with nothing but streams, as the gateway calls them. */
 async function startStreams(t: TestContext, timers?: Timers) {
-  const ports = fakePorts()
+  const ports = await openPorts(t)
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
   const errors: unknown[] = []
   const { port, url } = await startHttpServer(t, (request, response) => {
     const [path = '', search = ''] = (request.url ?? '/').split('?')
     const params = [path.split('/')[3] ?? '']
-    const context = { ...fakeContext(ports, errors), closing: closing.signal, path, search, params }
+    const context = { ...contextOf(ports, errors), closing: closing.signal, path, search, params }
     const serve = async () => {
       const query = parseQuery(search, ['from', 'follow', 'partition', 'consistency', 'redirect'])
       await handleStream(request, response, context, { query, ...(timers && { timers }) })
@@ -66,13 +67,13 @@ async function tail(t: TestContext, url: string) {
 
 test('follows from the latest record by default, and the headers come at once', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('t', 2)
-  server.ports.log.put(topic, 0, text('old'))
+  const topic = await server.ports.topics.add('t', 2)
+  await server.ports.log.put(topic, 0, text('old'))
   const { response, lines } = await tail(t, `${server.url}/t/stream`)
   assert.equal(response.headers.get('content-type'), 'application/x-ndjson')
   assert.equal(response.headers.get('cache-control'), 'no-store, no-transform')
-  server.ports.log.put(topic, 0, text('new'))
-  server.ports.log.put(topic, 1, text('other'))
+  await server.ports.log.put(topic, 0, text('new'))
+  await server.ports.log.put(topic, 1, text('other'))
   await eventually(() => assert.equal(lines().length, 2))
   assert.deepEqual(
     lines()
@@ -84,8 +85,8 @@ test('follows from the latest record by default, and the headers come at once', 
 
 test('follow=false begins at the earliest record and ends at what was readable then', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('t', 2)
-  for (let index = 0; index < 250; index++) server.ports.log.put(topic, index % 2, text(`${index}`))
+  const topic = await server.ports.topics.add('t', 2)
+  for (let index = 0; index < 250; index++) await server.ports.log.put(topic, index % 2, text(`${index}`))
   const body = await (await fetch(`${server.url}/t/stream?follow=false`)).text()
   const lines = linesOf(body)
   assert.equal(lines.length, 250)
@@ -101,15 +102,15 @@ test('follow=false begins at the earliest record and ends at what was readable t
   assert.equal(await (await fetch(`${server.url}/t/stream?follow=false&from=latest`)).text(), '')
   const last = linesOf(await (await fetch(`${server.url}/t/stream?follow=false&from=-2&partition=1`)).text())
   assert.deepEqual(pluck(last, 'offset'), [123, 124])
-  server.ports.topics.add('empty')
+  await server.ports.topics.add('empty')
   assert.equal(await (await fetch(`${server.url}/empty/stream?follow=false`)).text(), '')
 })
 
 test('rejects an invalid request before the response starts', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('orders', 2)
-  for (let index = 0; index < 5; index++) server.ports.log.put(topic, 0, text('x'))
-  server.ports.log.trim(topic, 0, 3)
+  const topic = await server.ports.topics.add('orders', 2)
+  for (let index = 0; index < 5; index++) await server.ports.log.put(topic, 0, text('x'))
+  await server.ports.log.trim(topic, 0, 3)
   for (const [path, status, code] of [
     ['order/stream', 404, 'topic-not-found'],
     ['orders/stream?from=17', 400, 'invalid-offset'],
@@ -129,11 +130,11 @@ test('rejects an invalid request before the response starts', async (t) => {
 
 test('ends with a line that holds the problem when something goes wrong after the 200', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('t')
+  const topic = await server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
   await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
   server.ports.log.beforeRead = failWith('topic-deleted', 'It was deleted.')
-  server.ports.log.put(topic, 0, text('last'))
+  await server.ports.log.put(topic, 0, text('last'))
   await ended
   assert.deepEqual(
     lines().map((line) => line.problem?.['code']),
@@ -145,7 +146,7 @@ test('ends with a line that holds the problem when something goes wrong after th
 
 test('ends with the problem draining when the broker stops', async (t) => {
   const server = await startStreams(t)
-  server.ports.topics.add('t')
+  await server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
   await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
   server.closing.abort()
@@ -157,14 +158,14 @@ test('ends with the problem draining when the broker stops', async (t) => {
 test('a blank line is sent after every 15 idle seconds', async (t) => {
   const timers = new VirtualTimers()
   const server = await startStreams(t, timers)
-  const topic = server.ports.topics.add('t')
+  const topic = await server.ports.topics.add('t')
   const { text: body, lines } = await tail(t, `${server.url}/t/stream`)
   await timers.advance(14_999)
   assert.equal(body(), '')
   await timers.advance(1)
   await eventually(() => assert.equal(body(), '\n'))
   await timers.advance(10_000)
-  server.ports.log.put(topic, 0, text('x'))
+  await server.ports.log.put(topic, 0, text('x'))
   await eventually(() => assert.equal(lines().length, 1))
   await timers.advance(14_999)
   assert.match(body(), /^\n\{.*\}\n$/)
@@ -174,7 +175,7 @@ test('a blank line is sent after every 15 idle seconds', async (t) => {
 
 test('stops reading when the client disconnects', async (t) => {
   const server = await startStreams(t)
-  server.ports.topics.add('t', 3)
+  await server.ports.topics.add('t', 3)
   const abort = new AbortController()
   await fetch(`${server.url}/t/stream`, { signal: abort.signal })
   await eventually(() => assert.equal(server.ports.log.waitingCount, 3))
@@ -184,7 +185,7 @@ test('stops reading when the client disconnects', async (t) => {
 
 test('answers HEAD with the headers alone', async (t) => {
   const server = await startStreams(t)
-  server.ports.topics.add('t')
+  await server.ports.topics.add('t')
   const response = await fetch(`${server.url}/t/stream`, { method: 'HEAD' })
   assert.equal(response.headers.get('content-type'), 'application/x-ndjson')
   assert.equal(server.ports.log.waitingCount, 0)
@@ -192,14 +193,12 @@ test('answers HEAD with the headers alone', async (t) => {
 
 test('100 streams cost one encoding of a batch', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('t')
+  const topic = await server.ports.topics.add('t')
   const all = await Promise.all(Array.from({ length: 100 }, () => tail(t, `${server.url}/t/stream`)))
   await eventually(() => assert.equal(server.ports.log.waitingCount, 100))
-  const state = server.ports.log.partition(topic, 0)
   const batch = countedBatch([storedRecord(0), storedRecord(1)])
-  state.batches.push(batch)
-  state.highWatermark = 2
-  for (const wake of state.waiters) wake()
+  server.ports.log.afterRead = (result) => ({ ...result, batches: result.batches.map(() => batch) })
+  await server.ports.log.put(topic, 0, [...text('a'), ...text('b')])
   await eventually(() => assert.ok(all.every(({ lines }) => lines().length === 2)))
   assert.equal(batch.looks(), 1)
 })
@@ -215,9 +214,9 @@ async function deafClient(t: TestContext, server: { port: number }): Promise<Soc
 
 test('stops reading the log for a client that does not read, and goes on when it does', async (t) => {
   const server = await startStreams(t)
-  const topic = server.ports.topics.add('t')
+  const topic = await server.ports.topics.add('t')
   const value = Buffer.alloc(64 * 1024, 'x')
-  for (let index = 0; index < 400; index++) server.ports.log.put(topic, 0, [{ value }])
+  for (let index = 0; index < 400; index++) await server.ports.log.put(topic, 0, [{ value }])
   const socket = await deafClient(t, server)
   let readCount = 0
   await eventually(() => {

@@ -23,7 +23,7 @@ const lineOf = (record: object) => ({
 
 test('binary keys and headers survive every HTTP produce and read', async (t) => {
   const { call, ports, port } = await openGateway(t)
-  ports.topics.add('_t')
+  await ports.topics.add('_t')
   await call('POST', '/v1/topics/_t/batches', batchOf(RECORD))
   await call('POST', '/v1/topics/_t/ingest', lineOf(RECORD))
   const headers = { 'Record-Header-__TypeId__': 'Order', 'Record-Headers-Base64': 'Id=/gA=' }
@@ -54,7 +54,7 @@ test('binary keys and headers survive every HTTP produce and read', async (t) =>
 test('binary keys and headers survive text and binary sessions', async (t) => {
   const server = await startSubscribeServer(t)
   for (const topic of ['synod.v1.json', 'synod.v1.bin']) {
-    server.ports.topics.add(topic)
+    await server.ports.topics.add(topic)
     const client = await openSession(t, server, [topic])
     client.send({ type: 'produce', id: 'p', topic, records: [RECORD] })
     client.send({ type: 'subscribe', id: 's', sid: 'a', topic, from: 'earliest', credit: PLENTY })

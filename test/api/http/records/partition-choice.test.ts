@@ -6,18 +6,18 @@ import {
   partitionOfKey,
   StickyPartitioner,
 } from '../../../../src/api/http/records/topic-lookup.ts'
-import { fakePorts } from '../fakes.ts'
+import { openPorts } from '../support/test-ports.ts'
 
-test('the default partitioner is zlib’s crc32 of the key’s UTF-8', () => {
-  const topic = fakePorts().topics.add('t', 7)
+test('the default partitioner is zlib’s crc32 of the key’s UTF-8', async (t) => {
+  const topic = await (await openPorts(t)).topics.add('t', 7)
   // Known answers: crc32("123456789") is 0xcbf43926.
   assert.equal(partitionOfKey(topic, '123456789'), 0xcbf43926 % 7)
   assert.equal(partitionOfKey(topic, ''), 0)
   assert.equal(partitionOfKey(topic, 'é'), 0xe048d3e % 7)
 })
 
-test('concurrent requests share a partition, and sequential ones rotate', () => {
-  const topic = fakePorts().topics.add('t', 3)
+test('concurrent requests share a partition, and sequential ones rotate', async (t) => {
+  const topic = await (await openPorts(t)).topics.add('t', 3)
   const waiting: (() => void)[] = []
   let isIdle = false
   const sticky = new StickyPartitioner(
@@ -36,8 +36,9 @@ test('concurrent requests share a partition, and sequential ones rotate', () => 
   assert.equal(new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)]).size, 3)
 })
 
-test('topics that are written in turn each use all their partitions', () => {
-  const topics = ['a', 'b'].map((name) => fakePorts().topics.add(name, 4))
+test('topics that are written in turn each use all their partitions', async (t) => {
+  const ports = await openPorts(t)
+  const topics = [await ports.topics.add('a', 4), await ports.topics.add('b', 4)]
   for (const isIdle of [true, false]) {
     // Busy: each request opens a window of its own.
     const sticky = new StickyPartitioner(
@@ -49,8 +50,8 @@ test('topics that are written in turn each use all their partitions', () => {
   }
 })
 
-test('a named partition has to exist', () => {
-  const topic = fakePorts().topics.add('t', 2)
+test('a named partition has to exist', async (t) => {
+  const topic = await (await openPorts(t)).topics.add('t', 2)
   assert.equal(namedPartition(topic, 1), 1)
   assert.throws(() => namedPartition(topic, 2), { code: 'partition-not-found' })
 })

@@ -3,11 +3,12 @@ import { test } from 'node:test'
 
 import { findPartition, TopicCreator } from '../../../../src/api/http/records/topic-lookup.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
-import { fakeContext, fakePorts } from '../fakes.ts'
+import { contextOf } from '../support/context.ts'
+import { openPorts } from '../support/test-ports.ts'
 
-test('pending creations are bounded, and a failed one is not cached', async () => {
-  const ports = fakePorts()
-  const plain = fakeContext(ports)
+test('pending creations are bounded, and a failed one is not cached', async (t) => {
+  const ports = await openPorts(t)
+  const plain = contextOf(ports)
   const context = { ...plain, options: { ...plain.options, autoCreateTopics: true } }
   const creator = new TopicCreator()
   const failing: ((error: Error) => void)[] = []
@@ -28,8 +29,8 @@ test('pending creations are bounded, and a failed one is not cached', async () =
   await assert.rejects(again, { message: 'still none' })
 })
 
-test('a partition is named by its number within the topic', () => {
-  const topic = fakePorts().topics.add('t', 3)
+test('a partition is named by its number within the topic', async (t) => {
+  const topic = await (await openPorts(t)).topics.add('t', 3)
   assert.equal(findPartition(topic, '2'), 2)
   assert.throws(() => findPartition(topic, '3'), { code: 'partition-not-found' })
   for (const text of ['', '-1', '1.5', 'a', '1e1', '123456'])

@@ -61,7 +61,7 @@ test('a half-closed client gets its response, but long polls end', async (t) => 
     assert.equal(ports.log.waitingCount, 0)
   }
   ports.log.beforeAppend = () => undefined
-  ports.log.put(topic, 0, [{ value: 'last' }])
+  await ports.log.put(topic, 0, [{ value: 'last' }])
   const reader = await rawConnection(t, port)
   reader.socket.end('GET /v1/topics/t/stream?follow=false HTTP/1.1\r\nHost: x\r\n\r\n')
   await reader.closed
@@ -98,7 +98,7 @@ test('a running request with a broken body is never reported as having no effect
   assert.doesNotMatch(remover, /"sideEffects":"none"/)
   assert.equal(await ports.topics.find('t'), undefined)
   // A request whose body is still being buffered has had no effect, so it gets a problem.
-  ports.topics.add('t')
+  await ports.topics.add('t')
   const producer = await answerTo(t, port, `POST /v1/topics/t/records HTTP/1.1${broken}`)
   assert.match(producer, /^HTTP\/1\.1 400 [^]*"sideEffects":"none"/)
   assert.equal(ports.log.appends.length, 0)

@@ -3,11 +3,12 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { upTo } from '../../../support/lists.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { fakeContext, fakePorts } from '../fakes.ts'
+import { contextOf } from '../support/context.ts'
+import { openPorts } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
 test('the long requests of a broken connection are forgotten, and a pipelined one never starts', async (t) => {
-  const ports = fakePorts()
+  const ports = await openPorts(t)
   const listeners: (() => void)[] = []
   t.mock.method(ports.access, 'onChange', (listener: () => void) => (listeners.push(listener), () => {}))
   const resolve = t.mock.method(ports.access, 'resolve')
@@ -17,7 +18,7 @@ test('the long requests of a broken connection are forgotten, and a pipelined on
     return resolve.mock.callCount()
   }
   const { port } = await openGateway(t, {}, ports)
-  ports.topics.add('t')
+  await ports.topics.add('t')
   const socket = connect(port, '127.0.0.1').resume()
   socket.write('GET /v1/topics/t/stream HTTP/1.1\r\nHost: localhost\r\n\r\n')
   socket.write('POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n')
@@ -27,9 +28,9 @@ test('the long requests of a broken connection are forgotten, and a pipelined on
 })
 
 test('ending many requests lets the event loop run, and the change waits for the last one', async (t) => {
-  const ports = fakePorts()
+  const ports = await openPorts(t)
   const onChange = t.mock.method(ports.access, 'onChange')
-  const { longRequests, principal, meter } = fakeContext(ports)
+  const { longRequests, principal, meter } = contextOf(ports)
   const events: string[] = []
   const end = (): void => {
     events.push('ended')

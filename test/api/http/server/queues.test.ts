@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { within } from '../../../support/eventually.ts'
-import { fakePorts, gate } from '../fakes.ts'
+import { openPorts, gate } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
 const RUNNING_MAX = 16
@@ -19,7 +19,7 @@ for (const [path, queue] of [
       await held
       throw new Error('The test has ended.')
     }
-    const ports = fakePorts()
+    const ports = await openPorts(t)
     ports.cluster.checkStop = fail
     const statistics = { ...ports.statistics, rates: fail, topics: fail }
     const { gateway, url } = await openGateway(t, {}, { ...ports, statistics })

@@ -14,7 +14,7 @@ const READS = [
 
 test('redirect=true sends a reader to the leader, with the full query', async (t) => {
   const { api, ports, topic } = await openWithTopic(t, { partitions: 2 })
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   for (const partition of [0, 1]) ports.log.leaders.set(partition, brokerId(2))
   for (const path of READS) {
     const query = path.endsWith('/0') ? '?redirect=true' : '?from=0@0&redirect=true&consistency=leader'
@@ -27,7 +27,7 @@ test('redirect=true sends a reader to the leader, with the full query', async (t
 
 test('a request without a single remote leader is served locally', async (t) => {
   const { api, call, ports, topic } = await openWithTopic(t, { partitions: 2 })
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   const status = async (path: string) => (await call('GET', `${path}?redirect=true`)).status
   assert.equal(await status('/v1/topics/t/partitions/0/records'), 200, 'This broker leads.')
   ports.log.leaders.set(0, brokerId(2))

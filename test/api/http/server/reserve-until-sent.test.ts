@@ -9,8 +9,8 @@ const MIB = 1024 * 1024
 
 test('responses above the budget are rejected, and sent responses release it', async (t) => {
   const { api, call, ports, topic } = await openWithTopic(t, { responseBytesMax: 10_000 })
-  ports.log.put(topic, 0, [{ value: 'x'.repeat(8_000) }])
-  ports.log.put(topic, 0, [{ value: 'x'.repeat(12_000) }])
+  await ports.log.put(topic, 0, [{ value: 'x'.repeat(8_000) }])
+  await ports.log.put(topic, 0, [{ value: 'x'.repeat(12_000) }])
   for (let time = 0; time < 5; time++) {
     await api.get(`${PAGE}?limit=1`).expect(200)
     assert.equal((await call('GET', `${PAGE}/0`)).text.length, 8_000)
@@ -21,7 +21,7 @@ test('responses above the budget are rejected, and sent responses release it', a
 
 test('clients that do not read hold the budget until they disconnect', async (t) => {
   const { call, ports, port, topic } = await openWithTopic(t, { responseBytesMax: 8 * MIB })
-  ports.log.put(topic, 0, [{ value: 'x'.repeat(3 * MIB) }])
+  await ports.log.put(topic, 0, [{ value: 'x'.repeat(3 * MIB) }])
   const request = `GET ${PAGE}?maxBytes=${4 * MIB} HTTP/1.1\r\nHost: x\r\n\r\n`
   const idle = await Promise.all(Array.from({ length: 4 }, () => rawConnection(t, port)))
   for (const { socket } of idle) {

@@ -5,7 +5,8 @@ import supertest from 'supertest'
 
 import { Gateway } from '../../../../src/api/http/gateway.ts'
 import type { GatewayOptions } from '../../../../src/api/http/options.ts'
-import { fakePorts, type FakePorts } from '../fakes.ts'
+import { openPorts, type TestPorts } from './test-ports.ts'
+import { eventually } from '../../../support/eventually.ts'
 import { checkAgainstDocument } from './document-check.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
@@ -34,7 +35,7 @@ export interface ProblemBody {
 
 export interface OpenGateway {
   readonly gateway: Gateway
-  readonly ports: FakePorts
+  readonly ports: TestPorts
   readonly port: number
   readonly url: string
   /** The fields of each logged error. */
@@ -56,12 +57,15 @@ export interface OpenGateway {
   ): Promise<ProblemBody>
 }
 
-/** A gateway on a free port over fakes, closed after the test. */
+/** A gateway with these options in front of a real broker, closed after the test. */
 export async function openGateway(
   t: TestContext,
   options: Partial<GatewayOptions> = {},
-  ports: FakePorts = fakePorts(),
+  givenPorts?: TestPorts,
 ): Promise<OpenGateway> {
+  // The gateway closes before its broker does.
+  t.after(() => gateway.close({ drainMs: 0 }))
+  const ports = givenPorts ?? (await openPorts(t))
   const logged: Readonly<Record<string, unknown>>[] = []
   const gateway = new Gateway(ports, {
     version: '0.0.0-test',
@@ -71,7 +75,6 @@ export async function openGateway(
     ...options,
   })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })
-  t.after(() => gateway.close({ drainMs: 0 }))
   const url = `http://127.0.0.1:${port}`
   const call: OpenGateway['call'] = async (method, path, more = {}) => {
     const response = await fetch(`${url}${path}`, { method, redirect: 'manual', ...more })
@@ -146,7 +149,7 @@ export async function openWithTopic(
 ) {
   const { partitions, ...rest } = options
   const opened = await openGateway(t, rest)
-  return { ...opened, topic: opened.ports.topics.add('t', partitions) }
+  return { ...opened, topic: await opened.ports.topics.add('t', partitions) }
 }
 
 /** Sends raw bytes and returns everything that arrives until the connection closes. */
@@ -155,4 +158,11 @@ export async function answerTo(t: TestContext, port: number, request: string): P
   socket.write(request)
   await closed
   return received()
+}
+
+/** Like `openGateway`, in front of the first broker of a cluster. */
+export async function openCluster(t: TestContext, brokerCount = 3): Promise<OpenGateway> {
+  const opened = await openGateway(t, {}, await openPorts(t, brokerCount))
+  await eventually(() => opened.api.get('/v1/cluster').expect(fields({ aliveCount: brokerCount })))
+  return opened
 }

@@ -9,7 +9,7 @@ import { OWN_PRODUCERS_MAX } from '../../../../src/api/http/ws/session/session-p
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
 import { turns } from '../../../support/virtual-clock.ts'
-import { gate } from '../fakes.ts'
+import { gate } from '../support/test-ports.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { openSession, subscribe, type SessionClient } from './session-client.ts'
 import {
@@ -52,7 +52,7 @@ for (const [errorCode, closeCode] of [
     const received = await server.subscribe('t/subscribe?from=earliest')
     await eventually(() => assert.equal(log.waitingCount, 2))
     losePartitions(server, [0, 1], errorCode)
-    for (const partition of [0, 1]) log.put(topic, partition, [{ value: 'last' }])
+    for (const partition of [0, 1]) await log.put(topic, partition, [{ value: 'last' }])
     await eventually(() => assert.equal(received.frames.length, 2))
     const steps = await advanceUntil(timers, () => received.socket.readyState !== received.socket.OPEN, 60)
     assert.ok(steps >= 30 && steps <= 35, `closed after ${steps} s`)
@@ -66,12 +66,13 @@ for (const [errorCode, closeCode] of [
 test('rule 7: a subscriber at the tail is closed with 4102 only if no partition has a leader', async (t) => {
   const timers = new VirtualTimers()
   const { server, log } = await startWithTopic(t, { timers, partitions: 2 })
-  for (const partition of [0, 1]) log.leaderless.add(partition)
+  const leaderless = new Set([0, 1])
+  log.afterRead = (result, { partition }) => ({ ...result, isLeaderless: leaderless.has(partition) })
   const cutOff = await server.subscribe('t/subscribe?from=earliest')
   const steps = await advanceUntil(timers, () => cutOff.socket.readyState !== cutOff.socket.OPEN, 60)
   assert.ok(steps >= 30 && steps <= 35, `closed after ${steps} s`)
   assert.deepEqual(await cutOff.closed, { code: 4102, reason: 'no-leader' })
-  log.leaderless.delete(1)
+  leaderless.delete(1)
   const other = await server.subscribe('t/subscribe?from=earliest')
   const isClosed = () => other.socket.readyState !== other.socket.OPEN
   assert.equal(await advanceUntil(timers, isClosed, 60), Number.POSITIVE_INFINITY)
@@ -83,11 +84,11 @@ test('one readable partition keeps the subscription open', async (t) => {
   const received = await server.subscribe('t/subscribe?from=earliest')
   await eventually(() => assert.equal(log.waitingCount, 2))
   losePartitions(server, [0])
-  log.put(topic, 0, [{ value: 'last' }])
+  await log.put(topic, 0, [{ value: 'last' }])
   await eventually(() => assert.equal(received.frames.length, 1))
   assert.equal(await advanceUntil(timers, () => server.subscribers.count === 0, 90), Number.POSITIVE_INFINITY)
   losePartitions(server, [])
-  log.put(topic, 0, [{ value: 'on' }])
+  await log.put(topic, 0, [{ value: 'on' }])
   await eventually(async () => {
     await timers.advance(1_000)
     assert.equal(received.frames.length, 2)
@@ -97,7 +98,7 @@ test('one readable partition keeps the subscription open', async (t) => {
 test('rules 6 and 7: a session of which no subscription finds a majority is closed with 4102, after an error for each', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
-  const topics = ['t', 'u'].map((name) => server.ports.topics.add(name))
+  const topics = await Promise.all(['t', 'u'].map((name) => server.ports.topics.add(name)))
   const client = await openSession(t, server)
   for (const [index, topic] of topics.entries()) client.send(subscribe(`${index}`, { topic: topic.name }))
   await eventually(() => assert.equal(server.ports.log.waitingCount, 2))
@@ -105,13 +106,13 @@ test('rules 6 and 7: a session of which no subscription finds a majority is clos
   server.ports.log.beforeRead = ({ topic }) => {
     if (lost.has(topic.name)) throw new SynodError('no-quorum', 'No replica responds.')
   }
-  server.ports.log.put(topics[0]!, 0, [{ value: 'last' }])
+  await server.ports.log.put(topics[0]!, 0, [{ value: 'last' }])
   await client.next('records')
   const isToldOf = (sid: string) => () => client.of('error').some((error) => error.sid === sid)
   assert.ok((await advanceUntil(timers, isToldOf('0'), 60)) < 40)
   await client.settled()
   lost.add('u')
-  server.ports.log.put(topics[1]!, 0, [{ value: 'last' }])
+  await server.ports.log.put(topics[1]!, 0, [{ value: 'last' }])
   await client.next('records', ({ sid }) => sid === '1')
   assert.ok((await advanceUntil(timers, isToldOf('1'), 60)) < 40)
   assert.equal(await client.closed, 4102)
@@ -258,7 +259,7 @@ test('rule 7: a session whose producer was taken over is closed with 4506, once 
   release()
   assert.equal(await old!.closed, 4506)
   assert.deepEqual(pluck(old!.of('produced'), 'id'), ['first', 'slow'])
-  assert.equal(log.partition(topic, 0).highWatermark, 2)
+  assert.equal(await log.end(topic), 2)
   await young!.settled()
 })
 

@@ -80,7 +80,7 @@ test('stops reading the log for a stalled subscriber, without affecting others',
   const quick = await server.subscribe('t/subscribe')
   const batchCount = 400
   for (let index = 0; index < batchCount; index++) {
-    log.put(topic, 0, [{ value: KIB_64 }])
+    await log.put(topic, 0, [{ value: KIB_64 }])
     if (index % 20 === 19) await eventually(() => assert.equal(quick.frames.length, index + 1))
   }
   const furthest = (): number => Math.max(...log.reads.map(({ fromOffset }) => fromOffset))
@@ -94,7 +94,7 @@ test('stops reading the log for a stalled subscriber, without affecting others',
 test('never drops a slow reader as long as bytes move, and loses nothing for it', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic } = await startWithTopic(t, { timers })
-  for (let index = 0; index < 400; index++) log.put(topic, 0, [{ value: KIB_64 }])
+  for (let index = 0; index < 400; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   const parts: Buffer[] = []
   // The kernel tells of room only when a third of its buffer is free, so each step takes more than that.
@@ -126,7 +126,7 @@ test('never drops a slow reader as long as bytes move, and loses nothing for it'
 test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic } = await startWithTopic(t, { timers })
-  for (let index = 0; index < 4; index++) log.put(topic, 0, [{ value: KIB_64 }])
+  for (let index = 0; index < 4; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   await turns(20)
@@ -139,7 +139,7 @@ test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t
 test('closes a subscriber whose backlog does not move for two minutes', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic } = await startWithTopic(t, { timers })
-  for (let index = 0; index < 300; index++) log.put(topic, 0, [{ value: KIB_64 }])
+  for (let index = 0; index < 300; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   let livedMs = 0
@@ -153,7 +153,7 @@ test('closes a subscriber whose backlog does not move for two minutes', async (t
 test('a client that pings without reading does not grow the buffer', async (t) => {
   const timers = new VirtualTimers()
   const { server, log, topic } = await startWithTopic(t, { timers })
-  for (let index = 0; index < 300; index++) log.put(topic, 0, [{ value: KIB_64 }])
+  for (let index = 0; index < 300; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   const masked = Buffer.concat([Buffer.from([0x89, 0x80 | 100, 0, 0, 0, 0]), Buffer.alloc(100, 'p')])
@@ -184,7 +184,8 @@ test('partitions that wake together leave in one write', async (t) => {
   const packets: number[] = []
   const stream = (received.socket as unknown as { _socket: Socket })._socket
   stream.on('data', (data: Buffer) => packets.push(data.length))
-  for (let partition = 0; partition < 8; partition++) log.put(topic, partition, [{ value: Buffer.from('x') }])
+  for (let partition = 0; partition < 8; partition++)
+    await log.put(topic, partition, [{ value: Buffer.from('x') }])
   await eventually(() => assert.equal(received.frames.length, 8))
   assert.equal(packets.length, 1)
 })

@@ -54,7 +54,7 @@ test('frames that wait for their turn still count when the client closes', async
     client.send({ type: 'produce', id: '1', topic: 't', records: [{ value: 1 }] })
     client.socket.close(1000)
   })
-  await within(20_000, () => assert.equal(log.partition(topic, 0).highWatermark, 1))
+  await within(20_000, async () => assert.equal(await log.end(topic), 1))
 })
 
 test('frames are found wherever the reads of a socket end', async (t) => {
@@ -77,7 +77,7 @@ test('frames are found wherever the reads of a socket end', async (t) => {
     socket.write(payload)
   }
   socket.write(Buffer.concat(frames.flatMap(({ header, payload }) => [header, payload])))
-  await within(20_000, () => assert.equal(log.partition(topic, 0).highWatermark, 6))
+  await within(20_000, async () => assert.equal(await log.end(topic), 6))
 })
 
 test('a simple subscription is charged for pings, pongs and the messages that it ignores', async (t) => {

@@ -5,7 +5,7 @@ import { SUBSCRIPTIONS_MAX } from '../../../../src/api/http/ws/session/subscript
 import { eventually, within } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { turns } from '../../../support/virtual-clock.ts'
-import { gate } from '../fakes.ts'
+import { gate } from '../support/test-ports.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from './session-client.ts'
 import { startSubscribeServer, startWithTopic } from './subscribe-server.ts'
@@ -25,7 +25,7 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     let waitedMax = 0
     for (let round = 0; round < 100; round++) {
       for (let index = 0; index < 100; index++)
-        log.put(topic, 0, [{ form: 'bytes', value: Buffer.alloc(2_500, 'x') }])
+        await log.put(topic, 0, [{ form: 'bytes', value: Buffer.alloc(2_500, 'x') }])
       await eventually(() => assert.equal(quick.offsets('a').at(-1), round * 100 + 99))
       waitedMax = Math.max(waitedMax, server.waitingBytes())
     }
@@ -45,7 +45,7 @@ test('rule 4: the buffer of a slow session does not grow with its number of subs
   await eventually(() => assert.equal(client.of('subscribed').length, SUBSCRIPTIONS_MAX))
   client.socket.pause()
   const value = Buffer.alloc(256 * 1024, 'x')
-  for (let index = 0; index < 4; index++) log.put(topic, 0, [{ value }])
+  for (let index = 0; index < 4; index++) await log.put(topic, 0, [{ value }])
   await eventually(() => assert.ok(server.waitingBytes() > MIB))
   await turns(20)
   assert.ok(server.waitingBytes() < MIB + 2 * value.length, `${server.waitingBytes()} bytes wait`)
@@ -102,7 +102,7 @@ test('rule 6: a subscription continues by itself when leaders change, and its cl
     log.beforeRead = () => {
       if (failures-- > 0) throw new SynodError(code, 'This passes.')
     }
-    for (const partition of [0, 1]) log.put(topic, partition, [{ value: `${round}` }])
+    for (const partition of [0, 1]) await log.put(topic, partition, [{ value: `${round}` }])
     await eventually(async () => {
       await timers.advance(100)
       for (const partition of [0, 1]) assert.deepEqual(client.offsets('a', partition), upTo(round + 1))
@@ -129,8 +129,8 @@ test('64 subscriptions of one session each get all records, and one that ended m
   for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     const client = await openSession(t, server, [protocol])
     for (const sid of upTo(SUBSCRIPTIONS_MAX)) client.send(subscribe(`${sid}`))
-    log.put(topic, 0, [{ value: 'x' }, { value: 'y' }])
-    const expected = upTo(log.partition(topic, 0).highWatermark)
+    await log.put(topic, 0, [{ value: 'x' }, { value: 'y' }])
+    const expected = upTo(await log.end(topic))
     await eventually(() => {
       for (const sid of upTo(SUBSCRIPTIONS_MAX)) assert.deepEqual(client.offsets(`${sid}`), expected)
     })

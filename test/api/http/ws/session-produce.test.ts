@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { failWith, gate } from '../fakes.ts'
+import { failWith, gate } from '../support/test-ports.ts'
 import { openSession, startWithSession } from './session-client.ts'
 import { SESSION_BUDGET_BYTES, startSubscribeServer, startWithTopic } from './subscribe-server.ts'
 
@@ -105,7 +105,7 @@ test('a produce with an unknown outcome can be retried with its sequence number,
       [[1, id !== 'again']],
     )
   }
-  assert.equal(log.partition(topic, 0).highWatermark, 2)
+  assert.equal(await log.end(topic), 2)
 })
 
 test('a fenced producer, or one that spans partitions, gets an error and stores nothing', async (t) => {
@@ -126,7 +126,7 @@ test('a fenced producer, or one that spans partitions, gets an error and stores 
     }),
   )
   assert.deepEqual(
-    [0, 1].map((at) => log.partition(topic, at).highWatermark),
+    [0, 1].map((at) => log.end(topic, at)),
     [1, 0],
   )
 })
@@ -155,14 +155,14 @@ test('a produce of a closed session releases its budget and sends no response', 
   await eventually(() => assert.equal(server.subscribers.count, 0))
   release()
   await eventually(() => assert.equal(server.pools.bodies.used, 0))
-  assert.equal(log.partition(topic, 0).highWatermark, 1)
+  assert.equal(await log.end(topic), 1)
   assert.deepEqual(server.errors, [])
 })
 
 test('produces stay in their order while their topic is being looked up', async (t) => {
   const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('new')
-  server.ports.topics.add('known')
+  const topic = await server.ports.topics.add('new')
+  await server.ports.topics.add('known')
   let learn: () => void = () => undefined
   const learned = new Promise<void>((resolve) => (learn = resolve))
   const find = t.mock.method(server.ports.topics, 'find')

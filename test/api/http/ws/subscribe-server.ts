@@ -11,7 +11,8 @@ import { createPools } from '../../../../src/api/http/server/pools.ts'
 import { LongRequests } from '../../../../src/api/http/server/long-requests.ts'
 import type { GatewayContext } from '../../../../src/api/http/server/context.ts'
 import { StickyPartitioner, TopicCreator } from '../../../../src/api/http/records/topic-lookup.ts'
-import { fakeContext, fakePorts } from '../fakes.ts'
+import { contextOf } from '../support/context.ts'
+import { openPorts } from '../support/test-ports.ts'
 import { accountOf } from '../support/accounts.ts'
 
 export const SESSION_FRAME_BYTES = 256 * 1024
@@ -32,10 +33,10 @@ type Setup = Partial<SubscribeDependencies>
 
 /** A bare server on a free port that only takes subscriptions. Closed after the test. */
 export async function startSubscribeServer(t: TestContext, more: Setup = {}) {
-  const ports = fakePorts()
+  const ports = await openPorts(t)
   const errors: unknown[] = []
   let requestCount = 0
-  const context = fakeContext(ports, errors)
+  const context = contextOf(ports, errors)
   const pools = createPools({
     ...context.options,
     inFlightBytesMax: SESSION_BUDGET_BYTES,
@@ -104,7 +105,7 @@ export type TopicSetup = Setup & { readonly partitions?: number }
 /** Like `startSubscribeServer`, with the topic 't'. */
 export async function startWithTopic(t: TestContext, { partitions, ...more }: TopicSetup = {}) {
   const server = await startSubscribeServer(t, more)
-  return { server, log: server.ports.log, topic: server.ports.topics.add('t', partitions) }
+  return { server, log: server.ports.log, topic: await server.ports.topics.add('t', partitions) }
 }
 
 function receive(socket: WebSocket): Received {

@@ -8,7 +8,7 @@ import { SynodError } from '../../../../src/base/errors.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
-import { failWith } from '../fakes.ts'
+import { failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { refusal, startSubscribeServer, startWithTopic, type Received } from './subscribe-server.ts'
@@ -25,11 +25,11 @@ function assertGapless(received: Received, starts: Record<number, number>): void
 
 test('sends one JSON record per text frame, and names the broker in the 101 response', async (t) => {
   const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('greetings')
-  server.ports.log.put(topic, 0, text('hello'))
+  const topic = await server.ports.topics.add('greetings')
+  await server.ports.log.put(topic, 0, text('hello'))
   const received = await server.subscribe('greetings/subscribe?from=earliest')
   const later = await server.subscribe('greetings/subscribe')
-  server.ports.log.put(topic, 0, text('world'))
+  await server.ports.log.put(topic, 0, text('world'))
   await eventually(() => assert.equal(received.frames.length, 2))
   assert.deepEqual(
     received.records().map(({ text: shown, offset }) => [offset, shown]),
@@ -46,7 +46,7 @@ test('latest means the moment before the socket is open', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   for (let round = 0; round < 20; round++) {
     const received = await server.subscribe('t/subscribe')
-    const offset = log.put(topic, 0, text(`after ${round}`))
+    const offset = await log.put(topic, 0, text(`after ${round}`))
     await eventually(() => assert.equal(received.frames.length, 1))
     assert.equal(received.records()[0]?.offset, offset)
     received.socket.terminate()
@@ -55,8 +55,8 @@ test('latest means the moment before the socket is open', async (t) => {
 
 test('arrays and values come as asked for', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
-  for (let index = 0; index < 7; index++) log.put(topic, 0, text(`v${index}`))
-  log.put(topic, 0, [{ form: 'bytes', value: Buffer.from([1, 2, 3]) }])
+  for (let index = 0; index < 7; index++) await log.put(topic, 0, text(`v${index}`))
+  await log.put(topic, 0, [{ form: 'bytes', value: Buffer.from([1, 2, 3]) }])
   const arrays = await server.subscribe('t/subscribe?from=earliest&batch=5')
   await eventually(() =>
     assert.equal(arrays.frames.flatMap(({ text: frame }) => JSON.parse(frame) as unknown[]).length, 8),
@@ -76,8 +76,8 @@ test('arrays and values come as asked for', async (t) => {
 test('a reader that resumes at partition@offset gets every record once, whatever broke in between', async (t) => {
   const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
   let produced = 0
-  const produce = (count: number): void => {
-    for (let index = 0; index < count; index++) log.put(topic, produced++ % 3, text(`${produced}`))
+  const produce = async (count: number): Promise<void> => {
+    for (let index = 0; index < count; index++) await log.put(topic, produced++ % 3, text(`${produced}`))
   }
   const next = new Map<number, number>()
   let seen = 0
@@ -87,7 +87,7 @@ test('a reader that resumes at partition@offset gets every record once, whatever
         ? 'earliest'
         : [...next].map(([partition, offset]) => `${partition}@${offset}`).join(',')
     const received = await server.subscribe(`t/subscribe?from=${from}`)
-    produce(100)
+    await produce(100)
     await eventually(() => assert.ok(received.frames.length > 20))
     received.socket.terminate()
     assertGapless(received, Object.fromEntries(next))
@@ -102,10 +102,10 @@ test('a reader that resumes at partition@offset gets every record once, whatever
 
 test('partition= reads only that one', async (t) => {
   const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
-  for (const partition of [0, 1, 2]) log.put(topic, partition, text('x'))
+  for (const partition of [0, 1, 2]) await log.put(topic, partition, text('x'))
   const received = await server.subscribe('t/subscribe?from=0&partition=1')
-  log.put(topic, 2, text('y'))
-  log.put(topic, 1, text('y'))
+  await log.put(topic, 2, text('y'))
+  await log.put(topic, 1, text('y'))
   await eventually(() => assert.equal(received.frames.length, 2))
   assertGapless(received, { 1: 0 })
 })
@@ -114,11 +114,12 @@ test('100 subscribers cost one encoding of each batch', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   const all = await Promise.all(Array.from({ length: 100 }, () => server.subscribe('t/subscribe')))
   await eventually(() => assert.equal(log.waitingCount, 100))
-  const state = log.partition(topic, 0)
   const batches = [0, 1, 2].map((offset) => countedBatch([storedRecord(offset)]))
-  state.batches.push(...batches)
-  state.highWatermark = 3
-  for (const wake of state.waiters) wake()
+  log.afterRead = (result) => ({
+    ...result,
+    batches: result.batches.map(({ baseOffset }) => batches[baseOffset]!),
+  })
+  for (const _ of batches) await log.put(topic, 0, text('x'))
   await eventually(() => assert.ok(all.every(({ frames }) => frames.length === 3)))
   assert.deepEqual(
     batches.map((batch) => batch.looks()),
@@ -128,10 +129,10 @@ test('100 subscribers cost one encoding of each batch', async (t) => {
 
 test('rejects at the handshake, as the problem that HTTP would give', async (t) => {
   const server = await startSubscribeServer(t)
-  server.ports.topics.add('orders', 2)
-  const trimmed = server.ports.topics.add('trimmed')
-  for (let index = 0; index < 5; index++) server.ports.log.put(trimmed, 0, text('x'))
-  server.ports.log.trim(trimmed, 0, 3)
+  await server.ports.topics.add('orders', 2)
+  const trimmed = await server.ports.topics.add('trimmed')
+  for (let index = 0; index < 5; index++) await server.ports.log.put(trimmed, 0, text('x'))
+  await server.ports.log.trim(trimmed, 0, 3)
   const cases: readonly (readonly [string, number, string, Record<string, string>?])[] = [
     ['/v1/topics/orders/subscribe', 403, 'origin-not-allowed', { Origin: 'https://evil.example' }],
     ['/v1/topics/orderz/subscribe', 404, 'topic-not-found'],
@@ -220,7 +221,7 @@ test('reports why a subscription ended, and whether to reconnect, by frame and c
     log.beforeRead = () => {
       throw error
     }
-    log.put(topic, 0, text('last'))
+    await log.put(topic, 0, text('last'))
     const closed = await received.closed
     assert.equal(closed.code, code)
     assert.equal(received.frames.length, 2)
@@ -239,7 +240,7 @@ test('a lost leader is invisible to a subscriber', async (t) => {
   log.beforeRead = () => {
     if (failures-- > 0) throw new SynodError('no-leader', 'electing')
   }
-  for (let index = 0; index < 10; index++) log.put(topic, 0, text('x'))
+  for (let index = 0; index < 10; index++) await log.put(topic, 0, text('x'))
   await eventually(() => assert.equal(received.frames.length, 10))
   assertGapless(received, { 0: 0 })
 })
@@ -265,7 +266,7 @@ test('ignores a subscriber’s messages, but not protocol violations', async (t)
   received.socket.ping('are you there')
   const [pong] = (await once(received.socket, 'pong')) as [Buffer]
   assert.equal(pong.toString(), 'are you there')
-  log.put(topic, 0, text('x'))
+  await log.put(topic, 0, text('x'))
   await eventually(() => assert.equal(received.frames.length, 1))
   received.socket.send(Buffer.alloc(65 * 1024))
   assert.equal((await received.closed).code, 1009)

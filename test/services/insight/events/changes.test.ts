@@ -9,7 +9,8 @@ import { encodeBody, json } from '../../../../src/replication/routing/call.ts'
 import type { ClusterEvent } from '../../../../src/services/insight/port/cluster-events.ts'
 import { brokerId, groupId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
-import { fakeContext, fakePorts } from '../../../api/http/fakes.ts'
+import { contextOf } from '../../../api/http/support/context.ts'
+import { openPorts } from '../../../api/http/support/test-ports.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -157,7 +158,7 @@ test('a burst of changes to partitions is bounded, and leaves its cause in the l
   assert.equal(log.add(lag(5), false), false, 'A peer cannot bring a dropped change back.')
 })
 
-test('a client without room gets one piece of a long history, and its feed stops even then', async () => {
+test('a client without room gets one piece of a long history, and its feed stops even then', async (t) => {
   const counts = { made: 0, ended: 0 }
   const change = { type: 'broker', timeMs: 0, broker: brokerId(1), state: 'dead', cause: 'silent' } as const
   async function* history() {
@@ -167,7 +168,7 @@ test('a client without room gets one piece of a long history, and its feed stops
       counts.ended++
     }
   }
-  const context = fakeContext(fakePorts())
+  const context = contextOf(await openPorts(t))
   context.ports.cluster.watch = history
   const stop = new AbortController()
   const written: [number, string | undefined][] = []

@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
 import type { Topics } from '../../../../src/services/metadata/port/topics.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Random } from '../../../support/random.ts'

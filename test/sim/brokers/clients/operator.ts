@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
 import type { OperationsPort, Operation } from '../../../../src/services/metadata/port/operation.ts'
 import type { Ports } from '../../../../src/api/service/ports.ts'
 import type { BrokerId } from '../../../../src/base/ids.ts'

@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
 import { TRACED } from '../../harness/trace.ts'
 import type { Random } from '../../../support/random.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'

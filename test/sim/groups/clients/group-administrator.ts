@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../../services/access/open-access.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
 import type { GroupChange } from '../../../../src/services/groups/port/groups.ts'
 import type { GroupStatus } from '../../../../src/services/groups/port/status.ts'
 import { LEASE_MS, type ADMIN_ACTIONS } from '../swarm.ts'

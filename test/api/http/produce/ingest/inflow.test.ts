@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { INGEST_RECORDS_MAX } from '../../../../../src/api/http/produce/ingest/ingest.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { tempDir } from '../../../../support/temp-dir.ts'
-import { gate } from '../../fakes.ts'
+import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { onLines, openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
@@ -54,11 +54,10 @@ test('the number of lines without a receipt is bounded too', async (t) => {
 test('a client that does not read its receipts is not read from, and gets them all when it does', async (t) => {
   const { gateway, url, ports, topic } = await openWithTopic(t)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { isPaused: true })
-  const state = ports.log.partition(topic, 0)
   ingest.send('{}\n'.repeat(100_000))
   ingest.end()
   const receiptBytes = 110
-  await eventually(() => assert.ok(state.highWatermark * receiptBytes > 1024 * 1024))
+  await eventually(async () => assert.ok((await ports.log.end(topic)) * receiptBytes > 1024 * 1024))
   await eventually(() => {
     // Sockets hold some megabytes by themselves; what is beyond them must not be in this process.
     assert.ok(gateway.inFlightBytes <= 1024 * 1024 + CHUNK_BYTES)
@@ -72,7 +71,7 @@ test('a client that does not read its receipts is not read from, and gets them a
 test('all ingests share one budget, and wait while it is exhausted', async (t) => {
   const ingestBytesMax = 3 * CHUNK_BYTES
   const { gateway, url, ports } = await openGateway(t, { ingestBytesMax })
-  for (const name of ['a', 'b', 'c']) ports.topics.add(name)
+  for (const name of ['a', 'b', 'c']) await ports.topics.add(name)
   const { held, release } = gate()
   ports.log.beforeAppend = ({ topic }) => (topic.name === 'c' ? undefined : held)
   const ingests = await Promise.all(

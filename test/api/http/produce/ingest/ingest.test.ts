@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { SynodError } from '../../../../../src/base/errors.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { pluck, upTo } from '../../../../support/lists.ts'
-import { gate } from '../../fakes.ts'
+import { gate } from '../../support/test-ports.ts'
 import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
@@ -95,7 +95,7 @@ test('a record has all that a record of a batch has: key, headers, time, form, t
 
 test('a bad line ends the ingest with its number, after the receipts of the lines before', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t', 2, { recordBytesMax: 50 })
+  await ports.topics.add('t', 2, { recordBytesMax: 50 })
   const bad: readonly [string, string][] = [
     ['{"text":', 'malformed-json'],
     ['"hello"', 'invalid-field'],
@@ -156,7 +156,7 @@ test('lines without a key stay in their partition when the topic gets more of th
   for (let count = 1; count <= 3; count++) {
     ingest.send(line({ text: `${count}` }))
     await eventually(() => assert.equal(ingest.lines.length, count))
-    await ports.topics.alter('t', { config: {}, partitions: 4 }, undefined)
+    await ports.topics.change('t', {}, 4)
   }
   ingest.end()
   assert.deepEqual(pluck(await ingest.all, 'partition'), [0, 0, 0, undefined])
@@ -175,21 +175,21 @@ test('a producer that sends again from anywhere stores nothing twice, however li
   assert.deepEqual(again.at(-1), { end: true, accepted: 8 })
   const later = await run(lines(7, 3), 3)
   assert.deepEqual(pluck(later.slice(0, -1), 'duplicate'), [true, true, true, true, true, false, false])
-  assert.equal(ports.log.partition(topic, 0).highWatermark, 10)
+  assert.equal(await ports.log.end(topic), 10)
   const gap = problemOf(await run(lines(1), 12))
   assert.deepEqual([gap.code, gap['expectedSeq'], gap.line], ['sequence-gap', 10, 1])
 })
 
 test('Expected-Offset applies to the first line and advances', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
-  ports.log.put(topic, 0, [{ value: 'a' }])
+  await ports.log.put(topic, 0, [{ value: 'a' }])
   const late = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: { 'Expected-Offset': '0' } })
   late.send(lines(1))
   assert.equal(problemOf(await late.all)['highWatermark'], 1)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: { 'Expected-Offset': '1' } })
   ingest.send(lines(2))
   await eventually(() => assert.equal(ingest.lines.length, 2))
-  ports.log.put(topic, 0, [{ value: 'between' }])
+  await ports.log.put(topic, 0, [{ value: 'between' }])
   ingest.send(lines(1))
   const problem = problemOf(await ingest.all)
   assert.deepEqual([problem.code, problem['highWatermark'], problem.line], ['offset-mismatch', 4, 3])
@@ -253,7 +253,7 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(1))
   await eventually(() => assert.equal(ingest.lines.length, 1))
-  await ports.topics.alter('t', { config: { closed: true }, partitions: undefined }, undefined)
+  await ports.topics.change('t', { closed: true })
   ingest.send(lines(1))
   const problem = problemOf(await ingest.all)
   assert.deepEqual([problem.code, problem.line], ['topic-closed', 2])
@@ -261,11 +261,11 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
 
 test('the first line after a change of the topic follows its new settings and partition count', async (t) => {
   const { url, ports } = await openWithTopic(t, QUICK)
-  await ports.topics.alter('t', { config: { recordBytesMax: 20 }, partitions: undefined }, undefined)
+  await ports.topics.change('t', { recordBytesMax: 20 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send('{"text":"a"}\n')
   await eventually(() => assert.equal(ingest.lines.length, 1))
-  await ports.topics.alter('t', { config: { recordBytesMax: 100 }, partitions: 7 }, undefined)
+  await ports.topics.change('t', { recordBytesMax: 100 }, 7)
   ingest.send(`{"key":"123456789","text":"${'b'.repeat(50)}"}\n`)
   await eventually(() => assert.equal(ports.log.appends[1]?.partition, 0xcbf43926 % 7))
 })
@@ -297,6 +297,6 @@ test('a client that goes away in the middle costs nothing, and what was sent to 
   await eventually(() => assert.ok(gateway.inFlightBytes > 0))
   ingest.request.destroy()
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
-  assert.equal(ports.log.partition(topic, 0).highWatermark, 3)
+  assert.equal(await ports.log.end(topic), 3)
   assert.deepEqual(logged, [])
 })

@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test'
 import { SynodError } from '../../../../../src/base/errors.ts'
 import type { Topic } from '../../../../../src/base/topic.ts'
 import { eventually } from '../../../../support/eventually.ts'
-import { failWith, type FakePorts } from '../../fakes.ts'
+import { failWith, type TestPorts } from '../../support/test-ports.ts'
 import { openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
@@ -32,11 +32,9 @@ async function ingest(
   return open.all
 }
 
-function storedCount(ports: FakePorts, topic: Topic): number {
-  return topic.partitions.reduce(
-    (sum, { partition }) => sum + ports.log.partition(topic, partition).highWatermark,
-    0,
-  )
+async function storedCount(ports: TestPorts, topic: Topic): Promise<number> {
+  const ends = await Promise.all(topic.partitions.map(({ partition }) => ports.log.end(topic, partition)))
+  return ends.reduce((sum, end) => sum + end)
 }
 
 const places = (answer: readonly IngestLine[]) =>
@@ -60,7 +58,7 @@ test('a repeated keyed ingest stores nothing and returns the same offsets, howev
       open.send(piece.join(''))
       await eventually(() => assert.equal(open.lines.length, (at + 1) * 5))
       // Others write in between.
-      for (const { partition } of topic.partitions) ports.log.put(topic, partition, [{ value: 'else' }])
+      for (const { partition } of topic.partitions) await ports.log.put(topic, partition, [{ value: 'else' }])
     }
     open.end()
     first.push(...(await open.all))
@@ -73,7 +71,7 @@ test('a repeated keyed ingest stores nothing and returns the same offsets, howev
     assert.deepEqual(places(again), places(first))
     assert.ok(again.slice(0, -1).every(({ duplicate }) => duplicate === true))
   }
-  assert.equal(storedCount(ports, topic), count)
+  assert.equal(await storedCount(ports, topic), count)
 })
 
 test('a longer body continues where the shorter one ended, and a shorter one is answered as far as it goes', async (t) => {
@@ -87,7 +85,7 @@ test('a longer body continues where the shorter one ended, and a shorter one is 
   const shorter = await ingest(t, url, [text(4)])
   assert.deepEqual(shorter.at(-1), { end: true, accepted: 4 })
   assert.deepEqual(places(shorter), ['0@0', '0@1', '0@2', '0@3'])
-  assert.equal(storedCount(ports, topic), 10)
+  assert.equal(await storedCount(ports, topic), 10)
 })
 
 for (const [what, other] of [
@@ -107,14 +105,14 @@ for (const [what, other] of [
       [problem?.code, problem?.['status'], problem?.line, problem?.accepted],
       ['idempotency-key-reused', 422, 3, 2],
     )
-    assert.equal(storedCount(ports, topic), 4)
+    assert.equal(await storedCount(ports, topic), 4)
   })
 }
 
 test('trimmed lines are acknowledged without an offset', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(2), text(2, 2), text(2, 4)])
-  ports.log.trim(topic, 0, 4)
+  await ports.log.trim(topic, 0, 4)
   const answer = await ingest(t, url, [text(7)])
   assert.deepEqual(
     answer.slice(0, -1).map(({ offset, duplicate }) => [offset, duplicate]),
@@ -132,7 +130,14 @@ test('trimmed lines are acknowledged without an offset', async (t) => {
 
 test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
-  const forget = () => ports.log.partition(topic, 0).producers.clear()
+  // A log that has forgotten a producer treats it like a new one.
+  let prefix = ''
+  const forget = () => void (prefix += 'x')
+  const append = ports.log.append.bind(ports.log)
+  ports.log.append = ({ idempotency, ...request }) => {
+    assert.ok(idempotency?.kind === 'producer')
+    return append({ ...request, idempotency: { ...idempotency, id: prefix + idempotency.id } })
+  }
   const open = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: KEY })
   open.send(text(3).join(''))
   await eventually(() => assert.equal(open.lines.length, 3))
@@ -140,13 +145,14 @@ test('an ingest whose key was forgotten in the middle continues, unless a line o
   open.send(text(2, 3).join(''))
   await eventually(() => assert.equal(open.lines.length, 5))
   ports.log.beforeAppend = () => {
-    ports.log.beforeAppend = forget
+    ports.log.beforeAppend = () => undefined
+    forget()
     throw new SynodError('outcome-unknown', 'Timed out.', { retryAfterMs: 1 })
   }
   open.send(text(1, 5).join(''))
   const problem = (await open.all).at(-1)?.problem
   assert.deepEqual([problem?.code, problem?.retryable, problem?.accepted], ['outcome-unknown', true, 5])
-  assert.equal(storedCount(ports, topic), 5)
+  assert.equal(await storedCount(ports, topic), 5)
 })
 
 test('two ingests with one key at the same time store each line once', async (t) => {
@@ -168,7 +174,7 @@ test('two ingests with one key at the same time store each line once', async (t)
       Array.from({ length: 40 }, (_, offset) => `0@${offset}`),
     )
   }
-  assert.equal(storedCount(ports, topic), 40)
+  assert.equal(await storedCount(ports, topic), 40)
 })
 
 test('a duplicate whose offset cannot be read is not reported as missing', async (t) => {

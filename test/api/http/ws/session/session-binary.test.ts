@@ -225,7 +225,7 @@ test('bytes come back as they were stored, with no base64 on their way, whatever
 test('a record above the copy limit is written in pieces and arrives whole', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   const value = Buffer.alloc(300_000, 'xyz')
-  log.put(topic, 0, [{ form: 'bytes', value }, { value: 'y' }])
+  await log.put(topic, 0, [{ form: 'bytes', value }, { value: 'y' }])
   const client = await openSession(t, server, PROTOCOLS)
   client.send(subscribe('a', { credit: { records: 2, bytes: 10 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
@@ -235,7 +235,7 @@ test('a record above the copy limit is written in pieces and arrives whole', asy
 test('rule 2 holds in the binary form: credit counts keys and values, not headers', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   for (let index = 0; index < 10; index++)
-    log.put(topic, 0, [{ key: 'k', value: Buffer.alloc(9), form: 'bytes' }])
+    await log.put(topic, 0, [{ key: 'k', value: Buffer.alloc(9), form: 'bytes' }])
   const client = await openSession(t, server, PROTOCOLS)
   client.send(subscribe('a', { credit: { records: 100, bytes: 30 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1, 2]))

@@ -33,7 +33,7 @@ test('after unsubscribe comes end, and no frame of the subscription follows', as
   client.send({ type: 'unsubscribe', id: 'u', sid: 'leaves' })
   await client.next('end', ({ sid }) => sid === 'leaves')
   const before = client.frames.length
-  log.put(topic, 0, [{ value: 'x' }])
+  await log.put(topic, 0, [{ value: 'x' }])
   await client.next('records')
   await client.settled()
   assert.deepEqual(

@@ -13,7 +13,7 @@ import { refusal, SESSION_FRAME_BYTES, startSubscribeServer, startWithTopic } fr
 
 test('rule 1: subscribed comes before any record, with the start positions, fixed', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 3 })
-  log.put(topic, 1, [{ value: 'a' }, { value: 'b' }])
+  await log.put(topic, 1, [{ value: 'a' }, { value: 'b' }])
   client.send(subscribe('a', { from: 'latest' }))
   const { positions, epoch, cursor, id } = await client.next('subscribed')
   assert.deepEqual(positions, [
@@ -23,7 +23,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
   ])
   assert.deepEqual([epoch, id], [0, 'subscribe a'])
   assert.deepEqual([...decodeCursor(cursor!).positions.values()], [0, 2, 0])
-  log.put(topic, 1, [{ value: 'c' }])
+  await log.put(topic, 1, [{ value: 'c' }])
   await client.next('records')
   assert.deepEqual(pluck(client.frames, 'type'), ['welcome', 'subscribed', 'records'])
   assert.deepEqual(client.offsets('a', 1), [2])
@@ -31,7 +31,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
 
 test('rule 2: no more records than the credit, and a grant resumes delivery', async (t) => {
   const { log, topic, client } = await startWithSession(t)
-  for (let index = 0; index < 20; index++) log.put(topic, 0, [{ value: `${index}` }, { value: 'x' }])
+  for (let index = 0; index < 20; index++) await log.put(topic, 0, [{ value: `${index}` }, { value: 'x' }])
   client.send(subscribe('a', { credit: { records: 3, bytes: 1_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(3)))
   await client.settled()
@@ -43,8 +43,8 @@ test('rule 2: no more records than the credit, and a grant resumes delivery', as
 
 test('rule 2: no more bytes than the credit, except one record larger than it when nothing is in flight', async (t) => {
   const { log, topic, client } = await startWithSession(t)
-  log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
-  log.put(topic, 0, [{ value: 'x'.repeat(500) }, { value: 'y' }])
+  await log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
+  await log.put(topic, 0, [{ value: 'x'.repeat(500) }, { value: 'y' }])
   client.send(subscribe('a', { credit: { records: 10, bytes: 123 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1]))
   await client.settled()
@@ -74,9 +74,9 @@ test('rules 2 and 3 hold for any records and grants, and a subscriber with credi
   await fc.assert(
     fc.asyncProperty(sizes, grants, async (batches, allowed) => {
       const name = `t${topicCount++}`
-      const topic = server.ports.topics.add(name)
+      const topic = await server.ports.topics.add(name)
       for (const batch of batches)
-        server.ports.log.put(
+        await server.ports.log.put(
           topic,
           0,
           batch.map((size) => ({ value: 'x'.repeat(size) })),
@@ -106,7 +106,7 @@ test('rules 2 and 3 hold for any records and grants, and a subscriber with credi
 
 test('rule 3: partitions share a subscription without gap or repetition, a frame holds one partition', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 4 })
-  for (let index = 0; index < 40; index++) log.put(topic, index % 4, [{ value: `${index}` }])
+  for (let index = 0; index < 40; index++) await log.put(topic, index % 4, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
   for (let index = 0; index < 11; index++) client.send({ type: 'credit', sid: 'a', records: 3, bytes: 1_000 })
   await eventually(() => {
@@ -118,7 +118,7 @@ test('rule 3: partitions share a subscription without gap or repetition, a frame
 
 test('rule 3: after a subscribe with a cursor the first record is exactly the next one', async (t) => {
   const { log, topic, client } = await startWithSession(t, { partitions: 2 })
-  for (let index = 0; index < 20; index++) log.put(topic, index % 2, [{ value: `${index}` }])
+  for (let index = 0; index < 20; index++) await log.put(topic, index % 2, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
   await eventually(() => assert.equal(client.offsets('a', 0).length + client.offsets('a', 1).length, 7))
   const cursor = client.of('records').at(-1)?.cursor
@@ -131,12 +131,12 @@ test('rule 3: after a subscribe with a cursor the first record is exactly the ne
 
 test('rule 3: a cursor whose next records are trimmed is answered with a reset that says how many are lost', async (t) => {
   const { log, topic, client } = await startWithSession(t)
-  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: `${index}` }])
+  for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 2, bytes: 1_000 } }))
   const { cursor } = await client.next('records')
   client.send({ type: 'unsubscribe', id: 'u', sid: 'a' })
   await client.next('end')
-  log.trim(topic, 0, 6)
+  await log.trim(topic, 0, 6)
   client.send(subscribe('b', { from: undefined, cursor }))
   const reset = await client.next('reset')
   assert.deepEqual(
@@ -150,10 +150,10 @@ test('rule 3: a cursor whose next records are trimmed is answered with a reset t
 
 test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', async (t) => {
   const { log, topic, client } = await startWithSession(t)
-  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
+  for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
   client.send(subscribe('a', { credit: { records: 1, bytes: 10_000_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
-  log.trim(topic, 0, 7)
+  await log.trim(topic, 0, 7)
   client.send({ type: 'credit', sid: 'a', records: 100, bytes: 10_000_000 })
   const reset = await client.next('reset')
   assert.equal(reset.epoch, 1)
@@ -167,21 +167,21 @@ test('rule 3: a reset in one partition does not wait for another one that has no
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const { log, topics } = server.ports
-  const topic = topics.add('t', 2)
-  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
+  const topic = await topics.add('t', 2)
+  for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
   const client = await openSession(t, server)
   client.send(subscribe('a', { credit: { records: 1, bytes: 10_000_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a', 0), [0]))
   log.beforeRead = ({ partition }) => {
     if (partition === 1) throw new SynodError('no-leader', 'It is being elected.')
   }
-  log.trim(topic, 0, 7)
+  await log.trim(topic, 0, 7)
   client.send({ type: 'credit', sid: 'a', records: 100, bytes: 10_000_000 })
   await client.next('reset')
   await eventually(() => assert.equal(client.offsets('a', 0).at(-1), 9))
   await timers.advance(4_000)
   log.beforeRead = () => undefined
-  log.put(topic, 1, [{ value: 'x' }])
+  await log.put(topic, 1, [{ value: 'x' }])
   await timers.advance(4_000)
   await eventually(() => assert.deepEqual(client.offsets('a', 1), [0]))
 })
@@ -191,11 +191,11 @@ test('rule 3: records of a partition that was added and trimmed before it was no
   const { server, log, topic, client } = await startWithSession(t, { timers })
   client.send(subscribe('a'))
   await eventually(() => assert.equal(log.waitingCount, 1))
-  const grown = await server.ports.topics.alter('t', { config: {}, partitions: 2 }, undefined)
-  for (let index = 0; index < 5; index++) log.put(grown, 1, [{ value: 'x' }])
-  log.trim(grown, 1, 3)
+  const grown = await server.ports.topics.change('t', {}, 2)
+  for (let index = 0; index < 5; index++) await log.put(grown, 1, [{ value: 'x' }])
+  await log.trim(grown, 1, 3)
   await timers.advance(20_000)
-  log.put(topic, 0, [{ value: 'x' }])
+  await log.put(topic, 0, [{ value: 'x' }])
   const reset = await client.next('reset')
   assert.deepEqual([reset.lost, reset.resumeFrom[1]], [3, { partition: 1, nextOffset: 3 }])
   await eventually(() => assert.deepEqual(client.offsets('a', 1), [3, 4]))
@@ -204,7 +204,7 @@ test('rule 3: records of a partition that was added and trimmed before it was no
 
 test('seek continues at another position in a new epoch, with the credit that is left', async (t) => {
   const { log, topic, client } = await startWithSession(t)
-  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: 'x' }])
+  for (let index = 0; index < 10; index++) await log.put(topic, 0, [{ value: 'x' }])
   client.send(subscribe('a', { credit: { records: 12, bytes: 1_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(10)))
   client.send({ type: 'seek', id: 's', sid: 'a', from: '5' })
@@ -224,7 +224,7 @@ test('rule 4: a session that does not read is not dropped, and the log is not re
   client.send(subscribe('a'))
   await client.next('subscribed')
   client.socket.pause()
-  for (let index = 0; index < 400; index++) log.put(topic, 0, [{ value: Buffer.alloc(64 * 1024, 'x') }])
+  for (let index = 0; index < 400; index++) await log.put(topic, 0, [{ value: Buffer.alloc(64 * 1024, 'x') }])
   let readCount = -1
   await eventually(() => {
     const before = readCount
@@ -241,7 +241,7 @@ test('rule 4: a session that does not read is not dropped, and the log is not re
 test('rule 5: a heartbeat reports the lag and credit of each subscription', async (t) => {
   const timers = new VirtualTimers()
   const { log, topic, client } = await startWithSession(t, { timers })
-  for (let index = 0; index < 5; index++) log.put(topic, 0, [{ value: 'xy' }])
+  for (let index = 0; index < 5; index++) await log.put(topic, 0, [{ value: 'xy' }])
   const { heartbeatMs } = await client.next('welcome')
   client.send(subscribe('a', { credit: { records: 2, bytes: 100 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1]))
@@ -252,7 +252,7 @@ test('rule 5: a heartbeat reports the lag and credit of each subscription', asyn
 
 test('rule 6: an error with a sid ends that subscription only', async (t) => {
   const { server, log, topic, client } = await startWithSession(t)
-  server.ports.topics.add('u')
+  await server.ports.topics.add('u')
   client.send(subscribe('a'))
   client.send(subscribe('b', { topic: 'u' }))
   client.send(subscribe('c', { topic: 'nowhere' }))
@@ -263,7 +263,7 @@ test('rule 6: an error with a sid ends that subscription only', async (t) => {
   }
   client.send(subscribe('d', { topic: 'u', from: '0' }))
   await client.next('error', ({ sid }) => sid === 'd')
-  log.put(topic, 0, [{ value: 'x' }])
+  await log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
   client.send(subscribe('c'))
   await eventually(() => assert.deepEqual(client.offsets('c'), [0]))
@@ -309,7 +309,7 @@ test('rule 7: a broker that stops sends goaway first, then closes with 1001', as
   await client.next('subscribed')
   const closing = server.subscribers.closeAll()
   const { closeInMs } = await client.next('goaway')
-  log.put(topic, 0, [{ value: 'x' }])
+  await log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0], 'records come until it closes'))
   await timers.advance(closeInMs)
   assert.equal(await client.closed, 1001)
