@@ -38,7 +38,7 @@ async function startBroker(t: TestContext, ports: TestPorts): Promise<Broker> {
 
 async function put(ports: TestPorts, topic: Topic, count: number): Promise<void> {
   for (let index = 0; index < count; index++) {
-    ;(await ports.log.put(topic, index % topic.partitions.length, [{ value: Buffer.from(`${index}`) }]))
+    await ports.log.put(topic, index % topic.partitions.length, [{ value: Buffer.from(`${index}`) }])
   }
 }
 
@@ -74,7 +74,7 @@ function assertGapless(seen: readonly SynodRecord[], starts: Record<number, numb
 }
 
 test('produces and reads back, with a receipt for each record', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
   const client = createSynodClient(url, { WebSocket })
   await client.createTopic('orders', { partitions: 3 })
@@ -96,16 +96,16 @@ test('produces and reads back, with a receipt for each record', async (t) => {
 })
 
 test('yields every record once and in order while its brokers fail one after the other', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const brokers = [await startBroker(t, ports), await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = (await ports.topics.add('t', 3))
-  ;(await put(ports, topic, 300))
+  const topic = await ports.topics.add('t', 3)
+  await put(ports, topic, 300)
   const { seen, opened } = read(t, { urls: brokers.map(({ url }) => url), topic: 't' })
   for (const [index, broker] of brokers.slice(0, 2).entries()) {
     await eventually(() => assert.equal(seen.length, 300 * (index + 1)))
-    ;(await put(ports, topic, 150))
+    await put(ports, topic, 150)
     await broker.gateway.close({ drainMs: 0 })
-    ;(await put(ports, topic, 150))
+    await put(ports, topic, 150)
   }
   await eventually(() => assert.equal(seen.length, 900))
   assertGapless(seen)
@@ -113,33 +113,33 @@ test('yields every record once and in order while its brokers fail one after the
 })
 
 test('skips unreachable brokers', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await put(ports, (await ports.topics.add('t')), 3))
+  await put(ports, await ports.topics.add('t'), 3)
   const { seen } = read(t, { urls: ['http://127.0.0.1:1', 'http://127.0.0.1:2', url], topic: 't' })
   await eventually(() => assert.equal(seen.length, 3))
 })
 
 test('latest means where it began, also for partitions that were silent when the connection broke', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = (await ports.topics.add('t', 3))
-  ;(await put(ports, topic, 30))
+  const topic = await ports.topics.add('t', 3)
+  await put(ports, topic, 30)
   const { seen, opened } = read(t, { urls: brokers.map(({ url }) => url), topic: 't', from: 'latest' })
   await eventually(() => assert.equal(opened.length, 1))
-  ;(await ports.log.put(topic, 1, [{ value: Buffer.from('first') }]))
+  await ports.log.put(topic, 1, [{ value: Buffer.from('first') }])
   await eventually(() => assert.equal(seen.length, 1))
   await brokers[0]?.gateway.close({ drainMs: 0 })
-  ;(await put(ports, topic, 30))
+  await put(ports, topic, 30)
   await eventually(() => assert.equal(seen.length, 31))
   assertGapless(seen, { 0: 10, 1: 10, 2: 10 })
 })
 
 test('begins at given offsets and in a single partition', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t', 3))
-  ;(await put(ports, topic, 30))
+  const topic = await ports.topics.add('t', 3)
+  await put(ports, topic, 30)
   const given = read(t, { urls: url, topic: 't', from: { 0: 7, 2: 10 } })
   await eventually(() => assert.equal(given.seen.length, 13))
   assertGapless(given.seen, { 0: 7, 2: 10 })
@@ -148,11 +148,11 @@ test('begins at given offsets and in a single partition', async (t) => {
 })
 
 test('ends with the problem from the broker if it cannot continue', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('trimmed'))
-  ;(await put(ports, topic, 10))
-  ;(await ports.log.trim(topic, 0, 5))
+  const topic = await ports.topics.add('trimmed')
+  await put(ports, topic, 10)
+  await ports.log.trim(topic, 0, 5)
   for (const [options, code] of [
     [{ topic: 'nowhere' }, 'topic-not-found'],
     [{ topic: 'trimmed', from: { 0: 2 } }, 'offset-trimmed'],
@@ -166,13 +166,13 @@ test('ends with the problem from the broker if it cannot continue', async (t) =>
 })
 
 test('does not mix up a topic with another one of the same name', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  ;(await put(ports, (await ports.topics.add('t')), 5))
+  await put(ports, await ports.topics.add('t'), 5)
   const { seen, ended } = read(t, { urls: brokers.map(({ url }) => url), topic: 't' })
   await eventually(() => assert.equal(seen.length, 5))
   await ports.topics.delete('t', undefined, BY_OPERATOR)
-  ;(await put(ports, (await ports.topics.add('t')), 9))
+  await put(ports, await ports.topics.add('t'), 9)
   await brokers[0]?.gateway.close({ drainMs: 0 })
   const error = await ended
   assert.ok(error instanceof SynodProblem)
@@ -181,9 +181,9 @@ test('does not mix up a topic with another one of the same name', async (t) => {
 })
 
 test('ends when its signal aborts, and lets its socket go when the loop is left', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { gateway, url } = await startBroker(t, ports)
-  ;(await put(ports, (await ports.topics.add('t')), 3))
+  await put(ports, await ports.topics.add('t'), 3)
   for await (const record of subscribe({ urls: url, topic: 't', WebSocket })) if (record.offset === 1) break
   await eventually(() => assert.equal(gateway.subscriberCount, 0))
   const abort = new AbortController()
@@ -195,11 +195,11 @@ test('ends when its signal aborts, and lets its socket go when the loop is left'
 })
 
 test('a slow consumer never has more waiting than its credit, and loses nothing', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t'))
+  const topic = await ports.topics.add('t')
   for (let batch = 0; batch < 20; batch++) {
-    ;(await ports.log.put(topic, 0, Array.from({ length: 1_000 }, () => ({ key: 'é', value: Buffer.alloc(10) }))))
+    await ports.log.put(topic, 0, Array.from({ length: 1_000 }, () => ({ key: 'é', value: Buffer.alloc(10) })))
   }
   let receivedCount = 0
   class Counting extends WebSocket {
@@ -225,9 +225,9 @@ test('a slow consumer never has more waiting than its credit, and loses nothing'
 })
 
 test('takes a record that is larger than its credit, and goes on after it', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t'))
+  const topic = await ports.topics.add('t')
   for (const bytes of [10, 5_000, 0, 10, 5_000, 10]) (await ports.log.put(topic, 0, [{ value: Buffer.alloc(bytes) }]))
   const { seen } = read(t, { urls: url, topic: 't', credit: { records: 1, bytes: 1 } })
   await eventually(() => assert.equal(seen.length, 6))
@@ -235,9 +235,9 @@ test('takes a record that is larger than its credit, and goes on after it', asyn
 })
 
 test('a batch ends at its byte limit without waiting to fill up', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t'))
+  const topic = await ports.topics.add('t')
   for (let index = 0; index < 7; index++) (await ports.log.put(topic, 0, [{ value: Buffer.alloc(900_000) }]))
   const offsets: number[][] = []
   for await (const { records } of createSynodClient(url, { WebSocket }).subscribeBatches('t', { waitMs: 3_600_000 }))
@@ -246,14 +246,16 @@ test('a batch ends at its byte limit without waiting to fill up', async (t) => {
 })
 
 test('fails if the next records are trimmed before it receives them', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t'))
-  ;(await put(ports, topic, 10))
+  const topic = await ports.topics.add('t')
+  await put(ports, topic, 10)
   const { seen, ended } = read(t, { urls: url, topic: 't' })
   await eventually(() => assert.equal(seen.length, 10))
-  ;(await put(ports, topic, 10))
-  ;(await ports.log.trim(topic, 0, 15))
+  await ports.log.overtake(async () => {
+    await put(ports, topic, 10)
+    await ports.log.trim(topic, 0, 15)
+  })
   const error = await ended
   assert.ok(error instanceof SynodProblem, String(error))
   assert.deepEqual([error.code, error.problem['lost']], ['offset-trimmed', 5])
@@ -277,9 +279,9 @@ class DeadWebSocket implements WebSocketLike {
 }
 
 test('pings a silent broker, and leaves it if there is no response', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await put(ports, (await ports.topics.add('t')), 3))
+  await put(ports, await ports.topics.add('t'), 3)
   const dead = new DeadWebSocket()
   let count = 0
   class FirstIsDead extends WebSocket {
@@ -299,9 +301,9 @@ test('pings a silent broker, and leaves it if there is no response', async (t) =
 })
 
 test('leaves a connection that never opens', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await put(ports, (await ports.topics.add('t')), 3))
+  await put(ports, await ports.topics.add('t'), 3)
   let count = 0
   class FirstNeverOpens extends WebSocket {
     constructor(target: string, protocol: string) {
@@ -317,9 +319,9 @@ test('leaves a connection that never opens', async (t) => {
 })
 
 test('retries with the same key at other brokers while there is no leader', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
-  const topic = (await ports.topics.add('t'))
+  const topic = await ports.topics.add('t')
   let failures = 2
   ports.log.beforeAppend = () => {
     if (failures-- > 0) throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 1 })
@@ -334,9 +336,9 @@ test('retries with the same key at other brokers while there is no leader', asyn
 })
 
 test('stores records once after a lost response or an unknown outcome', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  const topic = (await ports.topics.add('t'))
+  const topic = await ports.topics.add('t')
   let lost = 0
   const client = createSynodClient(url, {
     async fetch(input, init) {
@@ -355,9 +357,9 @@ test('stores records once after a lost response or an unknown outcome', async (t
 })
 
 test('does not retry permanent errors, and gives up after its timeout', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await ports.topics.add('closed', 1, { closed: true }))
+  await ports.topics.add('closed', 1, { closed: true })
   const client = createSynodClient(url)
   await assert.rejects(client.produce('closed', [{ text: 'x' }]), (error) => error instanceof SynodProblem && error.code === 'topic-closed')
   assert.equal(ports.log.appends.length, 1)
@@ -366,9 +368,9 @@ test('does not retry permanent errors, and gives up after its timeout', async (t
 })
 
 test('reports possible side effects if an earlier attempt had an unknown outcome', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await ports.topics.add('t'))
+  await ports.topics.add('t')
   // The delay exceeds the timeout, so the client gives up with this response on any machine.
   ports.log.beforeAppend = () => {
     throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 60_000 })
@@ -386,9 +388,9 @@ test('reports possible side effects if an earlier attempt had an unknown outcome
 })
 
 test('a broker that takes a request and never answers is given up for another one', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await ports.topics.add('t'))
+  await ports.topics.add('t')
   const mute = createServer(() => undefined)
   mute.listen(0, '127.0.0.1')
   await once(mute, 'listening')
@@ -401,9 +403,9 @@ test('a broker that takes a request and never answers is given up for another on
 })
 
 test('the next call begins at another broker when one did not answer within the time of a call', async (t) => {
-  const ports = (await openPorts(t))
+  const ports = await openPorts(t)
   const { url } = await startBroker(t, ports)
-  ;(await ports.topics.add('t'))
+  await ports.topics.add('t')
   let askedCount = 0
   const client = createSynodClient(['http://127.0.0.1:1', url], {
     fetch: (input, init) => {

@@ -21,7 +21,7 @@ test('moving a partition returns an operation and its location', async (t) => {
       }),
     )
   assert.equal(headers['location'], `/v1/operations/${body.id}`)
-  await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'succeeded' })))
+  await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'done' })))
   await put({ brokers: [] }).expect(problem('invalid-field'))
   await put({ brokers: ['1'], replicas: [] }).expect(
     problem('unknown-field', { hint: 'Valid names: brokers.' }),
@@ -39,7 +39,7 @@ test('a broker is drained, returned to service and removed', async (t) => {
     .post('/v1/brokers/4/drain')
     .expect(202)
     .expect(fields({ kind: 'drain-broker', broker: '4' }))
-  await eventually(() => api.get(`/v1/operations/${drain.body.id}`).expect(fields({ state: 'succeeded' })))
+  await eventually(() => api.get(`/v1/operations/${drain.body.id}`).expect(fields({ state: 'done' })))
   await api.delete('/v1/brokers/4/drain').expect(204)
   await eventually(() => api.get('/v1/brokers/4').expect(fields({ membership: 'active' })))
   await api.delete('/v1/brokers/4?force=true').expect(problem('invalid-parameter'))
@@ -66,7 +66,7 @@ test('operations are listed and shown, and one that has ended cannot be cancelle
   })
   await api.get('/v1/operations/op9').expect(problem('not-found'))
   await api.get('/v1/operations/nine').expect(problem('invalid-parameter'))
-  await eventually(() => api.get('/v1/operations/op1').expect(fields({ state: 'succeeded' })))
+  await eventually(() => api.get('/v1/operations/op1').expect(fields({ state: 'done' })))
   await api.post('/v1/operations/op1/cancel').expect(problem('operation-ended'))
 })
 
@@ -77,7 +77,7 @@ test('a rebalance is shown, and then started', async (t) => {
     const { body } = await api
       .put(`/v1/topics/orders/partitions/${partition}/replicas`)
       .send({ brokers: ['1'] })
-    await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'succeeded' })))
+    await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'done' })))
   }
   const { moves } = (await api.get('/v1/cluster/rebalance').expect(200)).body
   assert.deepEqual(moves.map(({ from, to }: Record<string, string[]>) => `${from} to ${to}`).sort(), [

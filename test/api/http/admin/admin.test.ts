@@ -11,7 +11,7 @@ const { Request, Response } = globalThis
 test('PUT creates a topic and is idempotent', async (t) => {
   const { api } = await openCluster(t)
   const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
-  const { body } = await api.put('/v1/topics/orders').send(spec).expect(201).expect('ETag', '"1-1"')
+  const { body } = await api.put('/v1/topics/orders').send(spec).expect(201).expect('ETag', '"t1-1"')
   assert.equal(body.partitions.length, 3)
   for (const [index, { partition, replicas }] of body.partitions.entries())
     assert.deepEqual([partition, replicas.toSorted()], [index, ['1', '2', '3']])
@@ -84,10 +84,10 @@ test('PATCH changes the given fields and honours If-Match', async (t) => {
   const patch = (change: object) =>
     api.patch('/v1/topics/t').type('application/merge-patch+json').send(change)
   const { body } = await patch({ partitions: 4, config: { minInSync: null, closed: true } })
-    .set('If-Match', '"1-1"')
-    .expect('ETag', '"1-2"')
+    .set('If-Match', '"t1-1"')
+    .expect('ETag', '"t1-2"')
   assert.deepEqual([body.partitions.length, body.config.minInSync, body.config.closed], [4, null, true])
-  for (const etag of ['"1-1"', 'W/"1-2"'])
+  for (const etag of ['"t1-1"', 'W/"t1-2"'])
     await patch({}).set('If-Match', etag).expect(problem('etag-mismatch'))
   await patch({}).set('If-Match', '*').expect(200)
   await patch({ partitions: 3 }).expect(problem('invalid-config'))
@@ -98,8 +98,8 @@ test('PATCH changes the given fields and honours If-Match', async (t) => {
 
 test('DELETE removes a topic and honours If-Match', async (t) => {
   const { api } = await openWithTopic(t)
-  await api.delete('/v1/topics/t').set('If-Match', '"1-9"').expect(problem('etag-mismatch'))
-  await api.delete('/v1/topics/t').set('If-Match', '"1-1"').expect(204)
+  await api.delete('/v1/topics/t').set('If-Match', '"t1-9"').expect(problem('etag-mismatch'))
+  await api.delete('/v1/topics/t').set('If-Match', '"t1-1"').expect(204)
   await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
 })
 

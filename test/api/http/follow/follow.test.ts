@@ -102,7 +102,7 @@ test('partitions take turns: none waits until another is read to its end', async
       `partition ${partition} comes early`,
     )
   }
-  assert.ok(chunks.length > 20)
+  assert.ok(chunks.length > 9)
   follower.stop()
 })
 

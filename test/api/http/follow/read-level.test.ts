@@ -17,7 +17,7 @@ function withQuery(path: string, query: string): string {
 
 test('every read endpoint passes on the required consistency for each partition', async (t) => {
   const { call, ports, topic } = await openWithTopic(t, { partitions: 2 })
-  await ports.log.put(topic, 0, [{ value: 'a' }])
+  for (const partition of [0, 1]) await ports.log.put(topic, partition, Array(18).fill({ value: 'a' }))
   for (const path of READS) {
     ports.log.reads.length = 0
     const headers = { 'Read-After': '0@17, 1@3,0@4' }

@@ -96,7 +96,7 @@ test('a running request with a broken body is never reported as having no effect
   const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
   const remover = await answerTo(t, port, `DELETE /v1/topics/t HTTP/1.1${broken}`)
   assert.doesNotMatch(remover, /"sideEffects":"none"/)
-  assert.equal(await ports.topics.find('t'), undefined)
+  await eventually(async () => assert.equal(await ports.topics.find('t'), undefined))
   // A request whose body is still being buffered has had no effect, so it gets a problem.
   await ports.topics.add('t')
   const producer = await answerTo(t, port, `POST /v1/topics/t/records HTTP/1.1${broken}`)

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 
 import { brokerId } from '../../../../src/base/ids.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
@@ -12,8 +12,19 @@ const READS = [
   '/v1/topics/t/events',
 ]
 
+/** A broker that has heard of another one. The tests choose which partitions that one leads. */
+async function openBesideBroker2(t: TestContext, options: { partitions?: number } = {}) {
+  const opened = await openWithTopic(t, options)
+  const self = opened.ports.cluster.brokers()[0]!
+  opened.ports.cluster.brokers = () => [
+    self,
+    { ...self, id: brokerId(2), publicUrl: 'http://127.0.0.1:8081' },
+  ]
+  return opened
+}
+
 test('redirect=true sends a reader to the leader, with the full query', async (t) => {
-  const { api, ports, topic } = await openWithTopic(t, { partitions: 2 })
+  const { api, ports, topic } = await openBesideBroker2(t, { partitions: 2 })
   await ports.log.put(topic, 0, [{ value: 'a' }])
   for (const partition of [0, 1]) ports.log.leaders.set(partition, brokerId(2))
   for (const path of READS) {
@@ -26,7 +37,7 @@ test('redirect=true sends a reader to the leader, with the full query', async (t
 })
 
 test('a request without a single remote leader is served locally', async (t) => {
-  const { api, call, ports, topic } = await openWithTopic(t, { partitions: 2 })
+  const { api, call, ports, topic } = await openBesideBroker2(t, { partitions: 2 })
   await ports.log.put(topic, 0, [{ value: 'a' }])
   const status = async (path: string) => (await call('GET', `${path}?redirect=true`)).status
   assert.equal(await status('/v1/topics/t/partitions/0/records'), 200, 'This broker leads.')
@@ -41,7 +52,7 @@ test('a request without a single remote leader is served locally', async (t) => 
 })
 
 test('a producer is redirected if one broker leads all its partitions', async (t) => {
-  const { call, ports } = await openWithTopic(t, { partitions: 2 })
+  const { call, ports } = await openBesideBroker2(t, { partitions: 2 })
   ports.log.leaders.set(0, brokerId(2))
   const status = async (path: string, body: string, headers: Record<string, string> = {}) => {
     const response = await call('POST', path, { body: Buffer.from(body), headers })
@@ -72,7 +83,7 @@ test('a producer is redirected if one broker leads all its partitions', async (t
 })
 
 test('the offsets endpoint redirects too', async (t) => {
-  const { api, ports } = await openWithTopic(t, { partitions: 1 })
+  const { api, ports } = await openBesideBroker2(t, { partitions: 1 })
   const path = '/v1/topics/t/partitions/0/offsets?at=earliest&redirect=true'
   await api.get(path).expect(200)
   ports.log.leaders.set(0, brokerId(2))

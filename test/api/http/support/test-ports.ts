@@ -71,6 +71,7 @@ export class WatchedLog implements Log {
   beforeRead: (request: ReadRequest) => void | Promise<void> = () => undefined
   afterRead: (result: ReadResult, request: ReadRequest) => ReadResult = (result) => result
   readonly #ports: Ports
+  #overtaking: Promise<void> | undefined
 
   constructor(ports: Ports) {
     this.#ports = ports
@@ -88,7 +89,10 @@ export class WatchedLog implements Log {
     const waiting = Number(request.waitMs > 0)
     this.waitingCount += waiting
     try {
-      return this.afterRead(await this.#ports.log.read(request), request)
+      const result = await this.#ports.log.read(request)
+      if (this.#overtaking === undefined) return this.afterRead(result, request)
+      await this.#overtaking
+      return await this.#ports.log.read(request)
     } finally {
       this.waitingCount -= waiting
     }
@@ -123,6 +127,13 @@ export class WatchedLog implements Log {
 
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
     return this.#ports.topics.trim(topic, partition, beforeOffset)
+  }
+
+  /** Readers see the log again only after the whole change, as if they had been slow. */
+  async overtake(change: () => Promise<void>): Promise<void> {
+    this.#overtaking = change()
+    await this.#overtaking
+    this.#overtaking = undefined
   }
 
   /** The offset that the next record will get. */

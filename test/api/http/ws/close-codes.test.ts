@@ -171,8 +171,8 @@ test('a complete message releases its budget, whether it was fragmented or not',
     client!.socket.send(data.slice(100_000), { fin: true })
     client!.send(frame)
     client!.send({ type: 'ping', id: 'x' })
+    await eventually(() => assert.equal(client!.of('produced').length, 2 * (round + 1)))
   }
-  await eventually(() => assert.equal(client!.of('produced').length, 60))
   await client!.settled()
   assert.equal(server.pools.frames.used, 0)
 })

@@ -24,8 +24,9 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     slow.socket.pause()
     let waitedMax = 0
     for (let round = 0; round < 100; round++) {
-      for (let index = 0; index < 100; index++)
-        await log.put(topic, 0, [{ form: 'bytes', value: Buffer.alloc(2_500, 'x') }])
+      await Promise.all(
+        upTo(100).map(() => log.put(topic, 0, [{ form: 'bytes', value: Buffer.alloc(2_500, 'x') }])),
+      )
       await eventually(() => assert.equal(quick.offsets('a').at(-1), round * 100 + 99))
       waitedMax = Math.max(waitedMax, server.waitingBytes())
     }

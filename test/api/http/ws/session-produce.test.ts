@@ -125,10 +125,7 @@ test('a fenced producer, or one that spans partitions, gets an error and stores 
       nowhere: 'partition-not-found',
     }),
   )
-  assert.deepEqual(
-    [0, 1].map((at) => log.end(topic, at)),
-    [1, 0],
-  )
+  assert.deepEqual([await log.end(topic, 0), await log.end(topic, 1)], [1, 0])
 })
 
 test('produces that a client sends without waiting are stored in their order', async (t) => {

@@ -64,7 +64,7 @@ test('a repeated keyed ingest stores nothing and returns the same offsets, howev
     first.push(...(await open.all))
   }
   assert.equal(new Set(first.slice(0, -1).map(({ partition }) => partition)).size, 3)
-  const count = storedCount(ports, topic)
+  const count = await storedCount(ports, topic)
   for (const size of [60, 1, 7, 5]) {
     const again = await ingest(t, url, cut(size))
     assert.deepEqual(again.at(-1), { end: true, accepted: 60 }, `pieces of ${size}`)
