@@ -8,7 +8,7 @@ import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
 
 /**
- * Everything that the gateway needs from the broker; tests pass fakes. Each call works at any broker, which forwards it
+ * Everything that the gateway needs from the broker. Each call works at any broker, which forwards it
  * to the leader if necessary. Errors are SynodErrors. A change with an author `by` can also fail with 'forbidden' or
  * 'unauthenticated', because the metadata checks the author again when it applies the change.
  */

@@ -73,20 +73,25 @@ export function draftFromRequest(request: IncomingMessage, body: Buffer, query: 
     value,
     contentType: contentType === undefined ? undefined : fromWire(contentType),
     timestampMs,
-    headers: recordHeaders(request.rawHeaders),
+    headers: recordHeaders(request),
   }
 }
 
-function recordHeaders(rawHeaders: readonly string[]): readonly RecordHeader[] {
-  const pairs: RecordHeader[] = []
+function recordHeaders({ headers, rawHeaders }: IncomingMessage): readonly RecordHeader[] {
+  const fields: { readonly name: string; readonly pairs: RecordHeader[] }[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const rawName = rawHeaders[index] ?? ''
     if (rawName.length <= HEADER_PREFIX.length) continue
-    const name = rawName.toLowerCase()
+    const [name, value] = [rawName.toLowerCase(), rawHeaders[index + 1] ?? '']
     if (name.startsWith(HEADER_PREFIX))
-      pairs.push([rawName.slice(HEADER_PREFIX.length), fromWire(rawHeaders[index + 1] ?? '')])
-    else if (name === 'record-headers-base64') pairs.push(...parseHeaderList(rawHeaders[index + 1] ?? ''))
+      fields.push({ name, pairs: [[rawName.slice(HEADER_PREFIX.length), fromWire(value)]] })
+    else if (name === 'record-headers-base64') fields.push({ name, pairs: parseHeaderList(value) })
   }
+  if (fields.length === 0) return []
+  // Proxies reorder fields of different names, and the log recognizes a retry only if its records are equal.
+  if ((headers['idempotency-key'] ?? headers['producer-id']) !== undefined)
+    fields.sort((one, other) => (one.name < other.name ? -1 : one.name > other.name ? 1 : 0))
+  const pairs = fields.flatMap((field) => field.pairs)
   checkHeaders(pairs, invalid)
   return pairs
 }

@@ -94,7 +94,7 @@ test('partitions take turns: none waits until another is read to its end', async
   const { ports, topic } = await withTopic(t, 3)
   for (const partition of [0, 1, 2]) await fill(ports, topic, partition, 30)
   const starts = { 0: 0, 1: 0, 2: 0 }
-  const follower = follow(ports, topic, starts, { bytesMax: 300 })
+  const follower = follow(ports, topic, starts, { bytesMax: 80 })
   const chunks = await collect(follower, starts, 90)
   for (const partition of [0, 1, 2]) {
     assert.ok(
@@ -102,7 +102,7 @@ test('partitions take turns: none waits until another is read to its end', async
       `partition ${partition} comes early`,
     )
   }
-  assert.ok(chunks.length > 9)
+  assert.ok(chunks.length > 20)
   follower.stop()
 })
 
@@ -133,7 +133,7 @@ test('reads only when the consumer asks', async (t) => {
 test('buffers within its limit when many partitions wake while the consumer is busy', async (t) => {
   const { ports, topic } = await withTopic(t, 50)
   const starts = Object.fromEntries(topic.partitions.map(({ partition }) => [partition, 0]))
-  const follower = follow(ports, topic, starts, { bytesMax: 300 })
+  const follower = follow(ports, topic, starts, { bytesMax: 80 })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 50))
   for (const { partition } of topic.partitions) await fill(ports, topic, partition, 1)
@@ -214,8 +214,10 @@ test('one partition without a leader does not keep the others from being read', 
 test('throws a permanent error after returning the records before it', async (t) => {
   const { ports, topic } = await withTopic(t, 2)
   await fill(ports, topic, 0, 1)
-  ports.log.beforeRead = ({ partition }) => {
-    if (partition === 1) throw new SynodError('topic-deleted', 'gone')
+  ports.log.beforeRead = async ({ partition }) => {
+    if (partition === 0) return
+    await turns(20)
+    throw new SynodError('topic-deleted', 'gone')
   }
   const follower = follow(ports, topic, { 0: 0, 1: 0 })
   assert.equal((await follower.next())?.partition, 0)

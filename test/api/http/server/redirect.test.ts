@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
+import { announceBroker2 } from '../support/test-ports.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { openWithTopic, problem } from '../support/open-gateway.ts'
 
@@ -12,14 +13,9 @@ const READS = [
   '/v1/topics/t/events',
 ]
 
-/** A broker that has heard of another one. The tests choose which partitions that one leads. */
 async function openBesideBroker2(t: TestContext, options: { partitions?: number } = {}) {
   const opened = await openWithTopic(t, options)
-  const self = opened.ports.cluster.brokers()[0]!
-  opened.ports.cluster.brokers = () => [
-    self,
-    { ...self, id: brokerId(2), publicUrl: 'http://127.0.0.1:8081' },
-  ]
+  announceBroker2(opened.ports)
   return opened
 }
 

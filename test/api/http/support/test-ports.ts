@@ -1,6 +1,6 @@
 import type { Ports } from '../../../../src/api/service/ports.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
-import type { BrokerId } from '../../../../src/base/ids.ts'
+import { brokerId, type BrokerId } from '../../../../src/base/ids.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import type { AppendRequest, Log, ReadRequest, ReadResult } from '../../../../src/services/log/port/log.ts'
@@ -140,6 +140,12 @@ export class WatchedLog implements Log {
   end(topic: Topic, partition = 0): Promise<number> {
     return this.resolve(topic, partition, { kind: 'latest' })
   }
+}
+
+/** Lets the API see a second broker, to which it can redirect. `log.leaders` decides what that one leads. */
+export function announceBroker2({ cluster }: TestPorts): void {
+  const self = cluster.brokers()[0]!
+  cluster.brokers = () => [self, { ...self, id: brokerId(2), publicUrl: 'http://127.0.0.1:8081' }]
 }
 
 /** A hook of `WatchedLog` that always fails. */

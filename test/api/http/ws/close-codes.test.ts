@@ -169,6 +169,7 @@ test('a complete message releases its budget, whether it was fragmented or not',
     client!.socket.ping('are you there')
     client!.socket.send(data.slice(100, 100_000), { fin: false })
     client!.socket.send(data.slice(100_000), { fin: true })
+    await eventually(() => assert.equal(client!.of('produced').length, 2 * round + 1))
     client!.send(frame)
     client!.send({ type: 'ping', id: 'x' })
     await eventually(() => assert.equal(client!.of('produced').length, 2 * (round + 1)))

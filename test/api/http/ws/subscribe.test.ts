@@ -5,6 +5,7 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { SynodError } from '../../../../src/base/errors.ts'
+import { announceBroker2 } from '../support/test-ports.ts'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -278,6 +279,7 @@ test('redirects the handshake to the leader on request', async (t) => {
   const query = 't/subscribe?from=earliest&redirect=true'
   const here = await server.subscribe(query)
   here.socket.terminate()
+  announceBroker2(server.ports)
   log.leaders.set(0, brokerId(2))
   const socket = new WebSocket(`ws://127.0.0.1:${server.port}/v1/topics/${query}`)
   socket.on('error', () => undefined)
