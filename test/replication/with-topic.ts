@@ -1,5 +1,5 @@
 import type { TestContext } from 'node:test'
-import type { Partition } from '../../src/services/log/partition.ts'
+import type { Partition } from '../../src/services/log/replica/partition.ts'
 import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { TestCluster, type ClusterOptions } from '../support/cluster.ts'

@@ -1,6 +1,6 @@
 import type { BrokerId } from '../../base/ids.ts'
 import { SynodError } from '../../base/errors.ts'
-import { Partition } from '../../services/log/partition.ts'
+import { Partition } from '../../services/log/replica/partition.ts'
 import type { Node } from '../../replication/node.ts'
 
 /** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */

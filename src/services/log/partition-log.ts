@@ -21,7 +21,7 @@ import { encodeBatch } from './records/record-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { Call } from '../../replication/routing/call.ts'
 import type { Caller, Router } from '../../replication/routing/router.ts'
-import { Partition } from './partition.ts'
+import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { SharedWaits } from './shared-waits.ts'
 

@@ -9,7 +9,7 @@ import { batchBody, committedBatch, peekBatch } from './records/record-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { json, type Codec } from '../../replication/routing/call.ts'
-import { Partition } from './partition.ts'
+import { Partition } from './replica/partition.ts'
 
 interface Append {
   readonly batch: Uint8Array

@@ -4,10 +4,10 @@ import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
-import { recordsKind } from './partition.ts'
+import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
-import { ReadAhead, type LoadPace } from './read-ahead.ts'
-import { TailCache } from './tail-cache.ts'
+import { ReadAhead, type LoadPace } from './batches/batch-source.ts'
+import { TailCache } from './batches/tail-cache.ts'
 
 interface Given {
   readonly config: {

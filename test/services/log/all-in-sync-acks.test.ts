@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/base/errors.ts'
-import { ALL_ACKS_MAX, AllInSyncAcks } from '../../../src/services/log/all-in-sync-acks.ts'
+import { ALL_ACKS_MAX, AllInSyncAcks } from '../../../src/services/log/replica/pending-appends.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 import { batch } from '../../replication/entries.ts'

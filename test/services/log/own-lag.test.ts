@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { DEFAULT_TUNING } from '../../../src/consensus/paxos/options.ts'
-import { OwnLag } from '../../../src/services/log/own-lag.ts'
+import { OwnLag } from '../../../src/services/log/replica/own-lag.ts'
 import { slot } from '../../../src/base/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../../src/consensus/paxos/trim/trim.ts'
-import { nextStep, type LogExtent } from '../../../src/services/log/retention.ts'
+import { nextStep, type LogExtent } from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
 
 const MEBIBYTE = 1024 * 1024

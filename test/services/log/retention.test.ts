@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
-import { isFull, nextStep, type LogExtent, type RetentionStep } from '../../../src/services/log/retention.ts'
+import {
+  isFull,
+  nextStep,
+  type LogExtent,
+  type RetentionStep,
+} from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
 
 const MEBIBYTE = 1024 * 1024

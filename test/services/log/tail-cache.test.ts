@@ -8,7 +8,7 @@ import {
   TailCache,
   takeUpTo,
   type TailCacheView,
-} from '../../../src/services/log/tail-cache.ts'
+} from '../../../src/services/log/batches/tail-cache.ts'
 import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 
 /** The cache size of a batch of 100 bytes. */

@@ -1,4 +1,4 @@
-import { INTERVAL_MS, intervalAt, type Run } from '../../log/rate-history.ts'
+import { INTERVAL_MS, intervalAt, type Run } from '../../log/replica/rate-history.ts'
 
 /** Adds a run to `counts`, whose first element stands for the interval `first`. */
 export function addRun(counts: number[], first: number, run: Pick<Run, 'first' | 'counts'>): void {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { Partition } from '../../log/partition.ts'
+import { Partition } from '../../log/replica/partition.ts'
 import { json, type Call, type CallContext } from '../../../replication/routing/call.ts'
 import { groupId, type BrokerId, type GroupId } from '../../../base/ids.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement, type Topic } from '../../../base/topic.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { Partition } from '../../log/partition.ts'
-import { INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../../log/rate-history.ts'
+import { Partition } from '../../log/replica/partition.ts'
+import { INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../../log/replica/rate-history.ts'
 import { json, type Call } from '../../../replication/routing/call.ts'
 import { groupId, type BrokerId, type GroupId } from '../../../base/ids.ts'
 import type { Topic } from '../../../base/topic.ts'

@@ -1,5 +1,5 @@
-import { Partition } from '../../log/partition.ts'
-import { intervalAt } from '../../log/rate-history.ts'
+import { Partition } from '../../log/replica/partition.ts'
+import { intervalAt } from '../../log/replica/rate-history.ts'
 import { json } from '../../../replication/routing/call.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import { Throttle } from '../../../base/time/throttle.ts'

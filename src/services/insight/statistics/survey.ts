@@ -1,5 +1,5 @@
-import { Partition } from '../../log/partition.ts'
-import { intervalAt } from '../../log/rate-history.ts'
+import { Partition } from '../../log/replica/partition.ts'
+import { intervalAt } from '../../log/replica/rate-history.ts'
 import { json, type Call } from '../../../replication/routing/call.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'

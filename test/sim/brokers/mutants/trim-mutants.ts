@@ -1,5 +1,5 @@
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
-import { Partition } from '../../../../src/services/log/partition.ts'
+import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { Replica } from '../../../../src/replication/replica/replica.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'

@@ -1,4 +1,4 @@
-import { Partition } from '../../../../src/services/log/partition.ts'
+import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import { DEFAULT_STORE_TUNING } from '../../../../src/replication/storage/options.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
 import { replicasOf } from './settled.ts'

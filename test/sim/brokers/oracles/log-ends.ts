@@ -1,4 +1,4 @@
-import { Partition } from '../../../../src/services/log/partition.ts'
+import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import type { GroupId } from '../../../../src/base/ids.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import type { BrokersContext } from '../context.ts'

@@ -1,6 +1,6 @@
 import { RESTORE_PAUSE_MS } from '../../../../src/services/metadata/operations/operation-reconciler.ts'
 import type { AnyReplica } from '../../../../src/replication/hosting/group-kind.ts'
-import { Partition } from '../../../../src/services/log/partition.ts'
+import { Partition } from '../../../../src/services/log/replica/partition.ts'
 import type { Configuration } from '../../../../src/consensus/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../../src/base/ids.ts'
 import {

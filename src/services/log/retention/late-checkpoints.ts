@@ -1,11 +1,11 @@
-import { configurationOf } from '../../consensus/paxos/membership/stop-sign.ts'
-import type { Checkpoint } from '../../consensus/paxos/state.ts'
-import { decodeRows } from '../../replication/storage/index/checkpoint-rows.ts'
-import { slot } from '../../base/ids.ts'
-import { invariant, InvariantError } from '../../base/invariant.ts'
-import type { AppliedBatch, RecordMachine } from './records/record-machine.ts'
-import type { ReplicaHost } from '../../replication/replica/replica-host.ts'
-import type { Replica } from '../../replication/replica/replica.ts'
+import { configurationOf } from '../../../consensus/paxos/membership/stop-sign.ts'
+import type { Checkpoint } from '../../../consensus/paxos/state.ts'
+import { decodeRows } from '../../../replication/storage/index/checkpoint-rows.ts'
+import { slot } from '../../../base/ids.ts'
+import { invariant, InvariantError } from '../../../base/invariant.ts'
+import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
+import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
+import type { Replica } from '../../../replication/replica/replica.ts'
 
 /** Trims that follow each other closely share one replay. */
 const DELAY_MS = 1_000

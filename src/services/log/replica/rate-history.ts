@@ -1,4 +1,4 @@
-import type { BrokerId } from '../../base/ids.ts'
+import type { BrokerId } from '../../../base/ids.ts'
 
 /** Records are counted in intervals of this length. Interval n begins at n × INTERVAL_MS, in epoch time. */
 export const INTERVAL_MS = 5_000

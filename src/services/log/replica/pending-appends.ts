@@ -1,8 +1,8 @@
-import type { Timers } from '../../base/time/clock.ts'
-import { Waiters } from '../../base/time/waiters.ts'
-import { invariant } from '../../base/invariant.ts'
-import type { SynodError } from '../../base/errors.ts'
-import { outcomeUnknown, REFUSALS } from '../../replication/replica/proposals.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { SynodError } from '../../../base/errors.ts'
+import { outcomeUnknown, REFUSALS } from '../../../replication/replica/proposals.ts'
 
 /** The limit of concurrent `acks=all` appends per partition. */
 export const ALL_ACKS_MAX = 10_000

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
-import { invariant } from '../../base/invariant.ts'
-import type { CommittedBatch } from './port/record.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { CommittedBatch } from '../port/record.ts'
 
 /** The newest committed batches of one partition, without gaps. Elements before `head` are evicted. */
 interface Tail {

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { AHEAD, POSITIONS_MAX, ReadAhead, type ReadLimits } from '../../../src/services/log/read-ahead.ts'
+import {
+  AHEAD,
+  POSITIONS_MAX,
+  ReadAhead,
+  type ReadLimits,
+} from '../../../src/services/log/batches/batch-source.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 import { eventually } from '../../support/eventually.ts'

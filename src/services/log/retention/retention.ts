@@ -1,7 +1,7 @@
-import type { Checkpoint } from '../../consensus/paxos/state.ts'
-import { CHECKPOINTS_MAX, isFurther } from '../../consensus/paxos/trim/trim.ts'
-import type { Trim } from '../../consensus/paxos/trim/trim-body.ts'
-import type { TopicConfig } from '../../base/topic-settings.ts'
+import type { Checkpoint } from '../../../consensus/paxos/state.ts'
+import { CHECKPOINTS_MAX, isFurther } from '../../../consensus/paxos/trim/trim.ts'
+import type { Trim } from '../../../consensus/paxos/trim/trim-body.ts'
+import type { TopicConfig } from '../../../base/topic-settings.ts'
 
 /** Checkpoints divide the retained log into this many segments (docs/protocol.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX

@@ -1,7 +1,7 @@
-import type { ClusterTime } from '../../consensus/detector/cluster-time.ts'
-import type { Checkpoint } from '../../consensus/paxos/state.ts'
-import type { Clock } from '../../base/time/clock.ts'
-import type { TimeSteps } from './records/time-steps.ts'
+import type { ClusterTime } from '../../../consensus/detector/cluster-time.ts'
+import type { Checkpoint } from '../../../consensus/paxos/state.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import type { TimeSteps } from '../records/time-steps.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
 

@@ -1,6 +1,6 @@
-import type { PaxosTuning } from '../../consensus/paxos/options.ts'
-import type { Paxos } from '../../consensus/paxos/paxos.ts'
-import type { Clock } from '../../base/time/clock.ts'
+import type { PaxosTuning } from '../../../consensus/paxos/options.ts'
+import type { Paxos } from '../../../consensus/paxos/paxos.ts'
+import type { Clock } from '../../../base/time/clock.ts'
 
 type Observed = Pick<Paxos, 'backlogEnd' | 'commit' | 'isVoter' | 'knownCommit'>
 

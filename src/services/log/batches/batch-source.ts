@@ -1,7 +1,7 @@
-import { WorkQueue } from '../../base/pools/work-queue.ts'
-import type { GroupId } from '../../base/ids.ts'
-import type { ReadBounds } from './port/log.ts'
-import type { CommittedBatch } from './port/record.ts'
+import { WorkQueue } from '../../../base/pools/work-queue.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import type { ReadBounds } from '../port/log.ts'
+import type { CommittedBatch } from '../port/record.ts'
 import { takeUpTo } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
