@@ -2,8 +2,7 @@ import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/replication/hosting/stored-group.ts'
 import { Replays } from '../../src/services/log/retention/late-checkpoints.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
-import { ReadAhead } from '../../src/services/log/batches/batch-source.ts'
-import { TailCache } from '../../src/services/log/batches/tail-cache.ts'
+import { BatchSource } from '../../src/services/log/batches/batch-source.ts'
 import { NO_BALLOT, type Ballot } from '../../src/consensus/paxos/ballot.ts'
 import { chainEntry } from '../../src/consensus/paxos/entry.ts'
 import type { LinkView } from '../../src/consensus/paxos/link-view.ts'
@@ -39,8 +38,11 @@ export class OnePartition {
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,
-      cache: new TailCache(1024 * 1024),
-      ahead: new ReadAhead(1024 * 1024, () => 0),
+      batches: new BatchSource({
+        store: replicaOptions.host.store,
+        bytesMax: 4 * 1024 * 1024,
+        nowMs: () => 0,
+      }),
       time: { nowMs: () => 1_700_000_000_000, settlesInMs: 0 },
       onLeaderChange: () => {},
     })

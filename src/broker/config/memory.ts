@@ -10,17 +10,15 @@ const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
 const BACKLOG_BYTES_MIN = 32 * MIB
 /** A read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
-/** The largest batch. */
-const TAIL_CACHE_BYTES_MIN = 4 * MIB
+/** The largest batch must fit into the quarter that holds the newest ones. */
+const BATCH_CACHE_BYTES_MIN = 16 * MIB
 
 /** The limit of each cache, queue and buffer, in bytes unless noted. */
 export interface MemoryShares {
   /** The whole budget. */
   readonly budgetBytes: number
-  /** The newest batches of all partitions. */
-  readonly tailCacheBytes: number
-  /** Batches prefetched from disk for sequential readers. */
-  readonly readAheadBytes: number
+  /** The newest batches of all partitions, and older ones that are being read. */
+  readonly batchCacheBytes: number
   /** Records waiting to be appended. Above the limit: 'overloaded'. */
   readonly appendQueueBytesMax: number
   /** Request bodies, from their first byte until they are stored. Above the limit: 'overloaded'. */
@@ -50,8 +48,7 @@ export interface MemoryShares {
 export function memoryShares(bytes: number): MemoryShares {
   return {
     budgetBytes: bytes,
-    tailCacheBytes: Math.max(bytes / 128, TAIL_CACHE_BYTES_MIN),
-    readAheadBytes: bytes / 64,
+    batchCacheBytes: Math.max(bytes / 32, BATCH_CACHE_BYTES_MIN),
     appendQueueBytesMax: bytes / 16,
     bodyBytesMax: Math.max(bytes / 16, BODY_BYTES_MIN),
     storingBytesMax: Math.max(bytes / 64, STORING_BYTES_MIN),

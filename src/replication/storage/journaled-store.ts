@@ -209,6 +209,7 @@ export class JournaledStore extends StoreReader implements LogStore {
   }
 
   async indexRelieved(): Promise<void> {
+    await new Promise<void>((resolve) => this.#writer.afterPending(resolve))
     await this.#flusher.relieved()
   }
 

@@ -144,7 +144,12 @@ export interface LogStore {
   append(write: JournalWrite): void
   /** Queues applied state for the index; written lazily, never before the journal writes it reflects are durable. */
   indexApplied(update: AppliedState): void
-  /** Resolves when the index backlog is small. Backpressure for callers that apply many entries without appending. */
+  /** The `nextOffset` of the last applied state that has reached the index. Reads of marks find the records below it. */
+  indexedOffset(group: GroupId): number
+  /**
+   * Resolves when all queued applied state has reached the index, and the index's backlog is small. Backpressure for callers
+   * that apply many entries without appending.
+   */
   indexRelieved(): Promise<void>
   /** Durably and permanently deletes a group. Pending reads of it may fail with 'not-found'. */
   deleteGroup(group: GroupId): Promise<void>

@@ -174,12 +174,12 @@ export class Deliveries {
 
   /** Undefined if the records were trimmed, or if the lease may already have ended. */
   async #read({ ref, options, shard, reply }: Fetch, lease: Granted): Promise<Fetched | undefined> {
-    const { clock, reader, topics } = this.#host
+    const { clock, log, topics } = this.#host
     const { group, lost } = reply!
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
     const topic = await topics.current({ ...groupKey(ref), partitions })
     const origin = { topic, shard: shard.group, group, holder: ref.holder }
-    const content = await readLease(reader, origin, lease, options)
+    const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
     // A repetition of the request at another broker may have read and delivered the records that failed here, or found no room.

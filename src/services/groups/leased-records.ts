@@ -3,7 +3,8 @@ import type { FetchRequest, LeasedRecord } from './port/groups.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Topic } from '../../base/topic.ts'
-import type { RecordReader } from './consumed/record-reader.ts'
+import { recordsBetween } from '../log/batches/offsets.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
 import type { Lease, Run } from './machine/commands.ts'
 import { sourceOf } from './source.ts'
@@ -30,7 +31,7 @@ interface Origin {
 
 /** Reads up to `limit` records of a lease and `bytesMax` of keys and values, and the first one whatever its size. */
 export async function readLease(
-  reader: RecordReader,
+  log: Pick<PartitionLog, 'batchAt'>,
   { topic, shard, group, holder }: Origin,
   lease: Lease,
   { limit, bytesMax, reserve }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve'>,
@@ -55,9 +56,9 @@ export async function readLease(
     let taken = 0
     try {
       while (taken < wanted && bytes <= bytesMax && content.hasRoom && !failedPartitions.has(partition)) {
-        const batch = await reader.batchAt(topic, partition, first + taken, holder)
-        const [start, bytesBefore] = [first - batch.baseOffset, bytes]
-        for (const record of batch.records.slice(start + taken, start + wanted)) {
+        const batch = await log.batchAt(topic, partition, first + taken, holder)
+        const bytesBefore = bytes
+        for (const record of recordsBetween(batch, first + taken, first + wanted)) {
           bytes += record.value.length + Buffer.byteLength(record.key ?? '')
           if (bytes > bytesMax && records.length > 0) break
           records.push({

@@ -1,7 +1,7 @@
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
-import type { Log } from '../log/port/log.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -10,7 +10,6 @@ import { Administration } from './administration.ts'
 import { ConsumedTopics } from './consumed/consumed-topics.ts'
 import { LogEnds } from './consumed/log-ends.ts'
 import { RangeSources } from './consumed/range-sources.ts'
-import { RecordReader } from './consumed/record-reader.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
 import { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
@@ -30,7 +29,7 @@ interface Given {
 
 interface Uses {
   readonly metadataGroup: MetadataGroup
-  readonly log: Log
+  readonly log: PartitionLog
   readonly directory: TopicDirectory
   readonly controller: ControllerCalls
 }
@@ -48,7 +47,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
   return ({ metadataGroup, log, directory, controller }: Uses) => {
     const topics = new ConsumedTopics(metadata, () => controller.catchUp())
     const ends = new LogEnds({ topics, sources: new RangeSources(node), log, clock })
-    const host = { ...node, self: node.self.broker, log, topics, ends, reader: new RecordReader(log), idleMs }
+    const host = { ...node, self: node.self.broker, log, topics, ends, idleMs }
     const coordinators = new Coordinators(shardTopic, node.registry, host)
     const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
     const createShards = sharedRun(() => directory.internal(shardTopic))

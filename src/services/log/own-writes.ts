@@ -3,6 +3,7 @@ import type { GroupId } from '../../base/ids.ts'
 import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
 import type { Topic } from '../../base/topic.ts'
 import { SynodError } from '../../base/errors.ts'
+import { endOf } from './batches/offsets.ts'
 import type { PartitionLog } from './partition-log.ts'
 import { offsetTrimmed } from '../../replication/errors.ts'
 
@@ -77,7 +78,7 @@ export class OwnWritesLog {
     const nearest = await this.#log.read({ ...call, waitMs: 0 })
     const last = nearest.batches.at(-1)
     // A page that is full before the replica's end would be no different at the leader.
-    const isFull = last !== undefined && last.baseOffset + last.recordCount < nearest.highWatermark
+    const isFull = last !== undefined && endOf(last) < nearest.highWatermark
     if (nearest.highWatermark >= end || isFull) return nearest
     try {
       return await this.#log.read({ ...call, freshness: including(end, call.freshness) })

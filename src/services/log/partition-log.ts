@@ -21,12 +21,16 @@ import { encodeBatch } from './records/record-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { Call } from '../../replication/routing/call.ts'
 import type { Caller, Router } from '../../replication/routing/router.ts'
+import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
+import type { CommittedBatch } from './port/record.ts'
 import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
 const READ_TIMEOUT_MS = 5_000
+/** What `batchAt` loads on a miss. */
+const PAGE: ReadLimits = { recordsMax: 1_000, bytesMax: 256 * 1024 }
 
 /** Chooses the replica for each append and read: the local one, the leader, or another one if a disk is damaged. */
 export class PartitionLog implements Log {
@@ -35,6 +39,7 @@ export class PartitionLog implements Log {
   readonly #metadata: Placements
   readonly #traffic: Traffic
   readonly #calls: ReturnType<typeof defineRecordCalls>
+  readonly #batches: BatchSource
   readonly #remoteReads: SharedWaits
   readonly #produceTimeoutMs: number
 
@@ -46,6 +51,7 @@ export class PartitionLog implements Log {
       traffic,
       clock,
     }: { registry: Registry; router: Router; metadata: Placements; traffic: Traffic; clock: Clock },
+    batches: BatchSource,
     disk: { readonly refusesWrites: boolean },
     produceTimeoutMs: number,
   ) {
@@ -53,6 +59,7 @@ export class PartitionLog implements Log {
     this.#router = router
     this.#metadata = metadata
     this.#traffic = traffic
+    this.#batches = batches
     this.#calls = defineRecordCalls(router.calls, registry, disk)
     this.#remoteReads = new SharedWaits(clock, (request) => this.#readAtLeader(request))
     this.#produceTimeoutMs = produceTimeoutMs
@@ -106,6 +113,29 @@ export class PartitionLog implements Log {
     }
   }
 
+  /** The batch that holds a committed record. It suits readers that take a few records at a time. Errors: as `read`. */
+  batchAt(topic: Topic, partition: number, offset: number, holder?: Holder): Promise<CommittedBatch> {
+    const fetch = () => this.#readCommitted(topic, partition, offset, { ...PAGE, holder })
+    return this.#batches.batchAt(placementOf(topic, partition).group, offset, fetch)
+  }
+
+  /** The time of a committed record, in epoch milliseconds. It loads no more than that record's batch. */
+  async appendedAtMs(topic: Topic, partition: number, offset: number): Promise<number> {
+    const [batch] = await this.#readCommitted(topic, partition, offset, { recordsMax: 1, bytesMax: 1 })
+    return batch!.appendedAtMs
+  }
+
+  async #readCommitted(topic: Topic, partition: number, fromOffset: number, limits: ReadLimits) {
+    const freshness = { consistency: 'local', afterOffset: fromOffset } as const
+    const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
+    const { batches } = await this.read(request).catch((error: unknown) => {
+      // The client did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
+      throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
+    })
+    if (batches.length > 0 && batches[0]!.baseOffset <= fromOffset) return batches
+    throw recordUnavailable(`Record ${partition}@${fromOffset}`)
+  }
+
   async resolve(
     topic: Topic,
     partition: number,
@@ -155,7 +185,7 @@ export class PartitionLog implements Log {
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
     const local = this.#localWith(group, needed)
-    if (local?.isCurrent === true && !this.#router.isCutOff(group)) return ask.here(local)
+    if (local !== undefined && standsInForLeader(local, this.#router)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
       const lagging = this.#localWith(group, needed)
@@ -217,6 +247,11 @@ export class PartitionLog implements Log {
   #isDeleted({ group }: PartitionPlacement): boolean {
     return this.#metadata.groupStatus(group) === 'deleted'
   }
+}
+
+/** Whether this broker may take its replica's log for the partition's. A relay hides new records from a follower. */
+export function standsInForLeader(local: Partition, router: Router): boolean {
+  return local.isCurrent && !router.isCutOff(local.group)
 }
 
 /** It may be stale. The router knows where the partition has moved. */

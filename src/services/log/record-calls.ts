@@ -39,7 +39,13 @@ const APPEND: Codec<Append> = {
   },
 }
 
-type ReadHead = [number, number, [baseOffset: number, size: number, LogPlace?][], boolean?]
+/** Brokers of commit e0c1003c omit `isPartial`. */
+type ReadHead = [
+  logStart: number,
+  highWatermark: number,
+  batches: [baseOffset: number, size: number, place: LogPlace][],
+  isPartial?: boolean,
+]
 
 const READ_RESULT: Codec<ReadResult> = {
   encode({ batches, logStart, highWatermark, isPartial = false }) {

@@ -2,17 +2,17 @@ import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import { recordIndex } from './batches/offsets.ts'
 import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
-import { ReadAhead, type LoadPace } from './batches/batch-source.ts'
-import { TailCache } from './batches/tail-cache.ts'
+import { BatchSource, type LoadPace } from './batches/batch-source.ts'
 
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
-    readonly memory: { readonly tailCacheBytes: number; readonly readAheadBytes: number }
+    readonly memory: { readonly batchCacheBytes: number }
   }
   readonly paceLoads?: LoadPace
   readonly fullDisk: { readonly refusesWrites: boolean }
@@ -21,14 +21,15 @@ interface Given {
 
 /** Appends and reads the records of all partitions. */
 export function logService(node: Node, { config, paceLoads, fullDisk, requireWritable }: Given) {
-  const { hosting, clock, time, traffic } = node
-  const ahead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs(), paceLoads)
-  const records = recordsKind({ cache: new TailCache(config.memory.tailCacheBytes), ahead, time })
+  const { hosting, store, clock, time, traffic } = node
+  const bytesMax = config.memory.batchCacheBytes
+  const batches = new BatchSource({ store, bytesMax, nowMs: () => clock.nowMs(), pace: paceLoads })
+  const records = recordsKind({ batches, time })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })
 
   return () => {
-    const log = new PartitionLog(node, fullDisk, config.produceTimeoutMs)
+    const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs)
     const ownWrites = new OwnWritesLog(log)
     const port: Log = {
       append: async (request) => {
@@ -47,7 +48,7 @@ export function logService(node: Node, { config, paceLoads, fullDisk, requireWri
     return {
       ports: { log: port },
       provides: { log, trim },
-      pools: () => [ahead.loads.places],
+      pools: () => [batches.loads.places],
     } satisfies RunningService
   }
 }
@@ -55,8 +56,9 @@ export function logService(node: Node, { config, paceLoads, fullDisk, requireWri
 /** A batch may begin before the wanted records, and end after them. */
 function counted(traffic: Traffic, { topic, fromOffset, recordsMax }: ReadRequest, read: ReadResult) {
   let [records, bytes] = [0, 0]
-  for (const { baseOffset, recordCount, byteLength } of read.batches) {
-    const wanted = Math.min(recordsMax - records, recordCount - Math.max(0, fromOffset - baseOffset))
+  for (const batch of read.batches) {
+    const { recordCount, byteLength } = batch
+    const wanted = Math.min(recordsMax - records, recordCount - Math.max(0, recordIndex(batch, fromOffset)))
     records += wanted
     bytes += (byteLength * wanted) / recordCount
   }

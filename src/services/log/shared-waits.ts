@@ -3,6 +3,7 @@ import type { Clock } from '../../base/time/clock.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
+import { endOf } from './batches/offsets.ts'
 import type { ReadBounds, ReadRequest, ReadResult } from './port/log.ts'
 
 /** How long one shared read waits at the leader. */
@@ -110,8 +111,7 @@ export class SharedWaits {
 function within({ fromOffset, recordsMax, bytesMax }: ReadBounds, result: ReadResult): ReadResult {
   let bytes = 0
   const last = result.batches.findIndex(
-    ({ baseOffset, recordCount, byteLength }) =>
-      (bytes += byteLength) >= bytesMax || baseOffset + recordCount - fromOffset >= recordsMax,
+    (batch) => (bytes += batch.byteLength) >= bytesMax || endOf(batch) - fromOffset >= recordsMax,
   )
   return last === -1 ? result : { ...result, batches: result.batches.slice(0, last + 1) }
 }

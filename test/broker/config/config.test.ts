@@ -58,7 +58,7 @@ describe('precedence', () => {
     writeFileSync(file, '{"brokerId": 7, "memory": "2GiB", "seeds": ["7=127.0.0.1:9080"]}')
     const { config } = load({ file, flags: {} })
     assert.equal(config.brokerId, 7)
-    assert.equal(config.memory.tailCacheBytes, 16 * 1024 * 1024)
+    assert.equal(config.memory.batchCacheBytes, 64 * 1024 * 1024)
     assert.deepEqual(config.seeds, [{ id: 7, host: '127.0.0.1', port: 9080 }])
   })
 
@@ -129,9 +129,9 @@ describe('unknown names', () => {
 describe('memory', () => {
   test('is a size, and gives each cache, queue and buffer its share', () => {
     const shares = load({ flags: { brokerId: '1', memory: '256MiB' } }).config.memory
-    assert.equal(shares.tailCacheBytes, 4 * 2 ** 20)
+    assert.equal(shares.batchCacheBytes, 16 * 2 ** 20)
     assert.equal(shares.bodyBytesMax, 16 * 2 ** 20)
-    assert.equal(load({}).config.memory.tailCacheBytes, 8 * 2 ** 20)
+    assert.equal(load({}).config.memory.batchCacheBytes, 32 * 2 ** 20)
   })
 
   test("stays within 80 % of a container's limit", () => {

@@ -1,98 +1,147 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { groupId, slot } from '../../../src/base/ids.ts'
 import {
   AHEAD,
-  POSITIONS_MAX,
-  ReadAhead,
+  BatchSource,
+  type LoadPace,
   type ReadLimits,
 } from '../../../src/services/log/batches/batch-source.ts'
-import { groupId } from '../../../src/base/ids.ts'
-import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
+import { PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
+import { committedBatch } from '../../../src/services/log/records/record-batch.ts'
+import { batch, dataAt } from '../../replication/entries.ts'
 import { eventually } from '../../support/eventually.ts'
 
-const [A, B] = [groupId(1), groupId(2)]
-const BATCH_BYTES = 100
-const PIECE: ReadLimits = { recordsMax: 10, bytesMax: 2 * BATCH_BYTES }
+const MIB = 1024 * 1024
+const PIECE: ReadLimits = { recordsMax: 2, bytesMax: MIB / 2 }
+const range = (from: number, count: number) => Array.from({ length: count }, (_, index) => from + index)
+/** The record at each offset is a batch of its own. */
+const entryFor = (offset: number) => dataAt(offset + 1, batch({}))
+const BATCH_BYTES = entryFor(0).body.length
 
-function batchesFrom(offset: number, count: number): CommittedBatch[] {
-  return Array.from({ length: count }, (_, index) => ({
-    baseOffset: offset + index,
-    recordCount: 1,
-    appendedAtMs: 0,
-    byteLength: BATCH_BYTES,
-    idempotency: undefined,
-    records: [],
-  }))
-}
-
-/** Reads two batches at a time. `loads` records the disk reads; a read-ahead returns ten batches. */
-function open(bytesMax: number) {
+/** Two partitions with endless logs on disk. `loads` records the disk reads; a read-ahead returns ten batches. */
+function open(bytesMax: number, pace?: LoadPace) {
   const clock = { nowMs: 1_000 }
-  const ahead = new ReadAhead(bytesMax, () => clock.nowMs)
-  const loads: ReadLimits[] = []
-  const read = async (group: typeof A, offset: number) => {
-    const batches = await ahead.read({ group, offset }, PIECE, (piece) => {
-      loads.push(piece)
-      return Promise.resolve(batchesFrom(offset, piece === AHEAD ? 10 : 2))
-    })
-    return batches.map(({ baseOffset }) => baseOffset)
+  const loads: ('piece' | 'ahead')[] = []
+  const source = new BatchSource({
+    bytesMax,
+    pace,
+    nowMs: () => clock.nowMs,
+    store: {
+      indexedOffset: () => Infinity,
+      readMarks: async (_group, offset, countMax) =>
+        range(offset, Math.min(countMax, 10)).map((baseOffset) => ({
+          slot: slot(baseOffset + 1),
+          baseOffset,
+          recordCount: 1,
+          appendedAtMs: 0,
+        })),
+      async readEntries(_group, from, to, bytes) {
+        loads.push(bytes === AHEAD.bytesMax ? 'ahead' : 'piece')
+        return range(from - 1, to - from + 1).map(entryFor)
+      },
+    },
+  })
+  const partition = (id: number) => {
+    const owner = { group: groupId(id), logStart: 0, checkReadable() {} }
+    const batches = source.open(owner)
+    const read = async (offset: number, limits = PIECE) =>
+      (await batches.from(offset, limits)).map(({ baseOffset }) => baseOffset)
+    return { owner, batches, read }
   }
-  return { clock, ahead, loads, read }
+  return { clock, source, loads, a: partition(1), b: partition(2) }
 }
 
 test('a sequential reader triggers a read-ahead and is then served from memory', async () => {
-  const { ahead, loads, read } = open(2 * AHEAD.bytesMax)
-  assert.deepEqual(await read(A, 0), [0, 1])
-  assert.deepEqual(await read(B, 2), [2, 3], 'Of another group.')
-  assert.deepEqual(loads, [PIECE, PIECE])
-  for (let offset = 2; offset < 12; offset += 2) assert.deepEqual(await read(A, offset), [offset, offset + 1])
-  assert.deepEqual(loads, [PIECE, PIECE, AHEAD])
-  assert.equal(ahead.bytes, 0)
-  await read(A, 12)
-  assert.deepEqual(loads.at(-1), AHEAD)
-  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+  const { loads, a, b } = open(4 * MIB)
+  assert.deepEqual(await a.read(0), [0, 1])
+  assert.deepEqual(await b.read(2), [2, 3], 'Of another group.')
+  assert.deepEqual(loads, ['piece', 'piece'])
+  for (let offset = 2; offset < 12; offset += 2) assert.deepEqual(await a.read(offset), [offset, offset + 1])
+  assert.deepEqual(await a.read(4), [4, 5], 'A second reader shares the page.')
+  assert.deepEqual(loads, ['piece', 'piece', 'ahead'])
+  await a.read(12)
+  assert.equal(loads.at(-1), 'ahead')
 })
 
-test('with a full budget, nothing is read ahead until old entries expire', async () => {
-  const { clock, ahead, loads, read } = open(AHEAD.bytesMax + BATCH_BYTES)
-  await read(A, 0)
-  await read(A, 2)
-  await read(B, 0)
-  await read(B, 2)
-  assert.deepEqual(loads, [PIECE, AHEAD, PIECE, PIECE])
-  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+test('what a small read has left in memory does not shorten a larger one', async () => {
+  const { a } = open(4 * MIB)
+  await a.read(0)
+  assert.deepEqual(await a.read(0, { ...PIECE, recordsMax: 5 }), range(0, 5))
+})
+
+test('with a full budget, nothing is read ahead until old pages expire', async () => {
+  // Half of the budget is for reading ahead.
+  const { clock, loads, a, b } = open(2 * (AHEAD.bytesMax + BATCH_BYTES))
+  for (const { read } of [a, b]) for (const offset of [0, 2]) await read(offset)
+  assert.deepEqual(loads, ['piece', 'ahead', 'piece', 'piece'])
   clock.nowMs += 10_000
-  await read(A, 100)
-  await read(A, 102)
-  assert.deepEqual(loads.slice(4), [PIECE, AHEAD])
-  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+  await b.read(4)
+  assert.equal(loads.at(-1), 'ahead')
 })
 
-test('the number of tracked positions is bounded', async () => {
-  const { loads, read } = open(2 * AHEAD.bytesMax)
-  for (let reader = 0; reader <= POSITIONS_MAX; reader++) await read(A, reader * 10)
+test('the number of pages is bounded, and one that was read ahead outlasts the others', async () => {
+  const { loads, a, b } = open(4 * MIB)
+  await b.read(0)
+  await b.read(2)
+  for (let reader = 0; reader < PAGES_MAX; reader++) await a.read(reader * 100)
   loads.length = 0
-  await read(A, 12)
-  await read(A, 2)
-  assert.deepEqual(loads, [AHEAD, PIECE])
+  await b.read(4)
+  await a.read(102)
+  await a.read(2)
+  assert.deepEqual(loads, ['ahead', 'piece'])
+})
+
+test('readers of older records stay within the budget, and never evict the newest batches', async () => {
+  const { source, loads, a } = open(40_000)
+  for (const offset of range(1_000, 10)) a.batches.add(entryFor(offset), offset)
+  for (let offset = 0; offset < 400; offset += 2) {
+    await a.read(offset)
+    assert.ok(source.bytes <= 40_000)
+  }
+  assert.ok(source.bytes > 30_000)
+  loads.length = 0
+  assert.deepEqual(await a.read(1_000, { ...PIECE, recordsMax: 10 }), range(1_000, 10))
+  assert.deepEqual(loads, [])
+  a.batches.close()
+  assert.equal(source.bytes, 0)
+})
+
+test('readers of single records share one page from another broker, which the local replica never serves', async () => {
+  const { source, loads, a } = open(4 * MIB)
+  let fetchCount = 0
+  const at = (offset: number) =>
+    source.batchAt(a.owner.group, offset, async () => {
+      fetchCount++
+      return range(offset, 5).map((each) => committedBatch(entryFor(each).body, each))
+    })
+  const found = await Promise.all([0, 4, 1].map(at))
+  assert.deepEqual([found.map(({ baseOffset }) => baseOffset), fetchCount], [[0, 4, 1], 1])
+  await a.read(0)
+  assert.deepEqual(loads, ['piece'])
+})
+
+test('a reader of single records uses the newest batches, unless they are trimmed', async () => {
+  const { source, a } = open(4 * MIB)
+  a.batches.add(entryFor(0), 0)
+  const at = () => source.batchAt(a.owner.group, 0, () => Promise.reject(new Error('trimmed')))
+  assert.equal((await at()).baseOffset, 0)
+  a.owner.logStart = 1
+  await assert.rejects(at(), /trimmed/)
 })
 
 test('while loads wait, the next one starts only when the pace allows it', async () => {
   const turns: (() => void)[] = []
-  const pace = (byteCount: number) => {
+  const { loads, a } = open(0, (byteCount) => {
     assert.equal(byteCount, 2 * BATCH_BYTES)
     return new Promise<void>((resolve) => turns.push(resolve))
-  }
-  const ahead = new ReadAhead(0, () => 0, pace)
-  let loadCount = 0
-  const read = (offset: number) =>
-    ahead.read({ group: A, offset }, PIECE, async () => (loadCount++, batchesFrom(offset, 2)))
-  await read(0)
+  })
+  await a.read(0)
   assert.equal(turns.length, 0, 'A single reader is not paced.')
-  const reads = Promise.all([10, 20, 30, 40, 50].map(read))
+  const reads = Promise.all([10, 20, 30, 40, 50].map((offset) => a.read(offset)))
   await eventually(() => assert.equal(turns.length, 4))
-  assert.equal(loadCount, 5)
+  assert.equal(loads.length, 5)
   for (const turn of turns) turn()
   await reads
-  assert.equal(loadCount, 6)
+  assert.equal(loads.length, 6)
 })

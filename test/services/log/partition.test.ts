@@ -5,13 +5,13 @@ import { READERS_MAX } from '../../../src/services/log/replica/partition.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 
-function oneBroker(limits: { tailCacheBytes: number; appendQueueBytesMax?: number }) {
+function oneBroker(limits: { batchCacheBytes: number; appendQueueBytesMax?: number }) {
   const memory = { ...memoryShares(MEMORY_BYTES_MIN), appendQueueBytesMax: 1_000_000, ...limits }
   return { size: 1, config: { memory } }
 }
 
 test('what the cache has dropped is read from the disk, from the middle of a batch too', async (t) => {
-  const { cluster, topic } = await withTopic(t, oneBroker({ tailCacheBytes: 200 }))
+  const { cluster, topic } = await withTopic(t, oneBroker({ batchCacheBytes: 800 }))
   const values = Array.from({ length: 30 }, (_, index) => `value ${index}`)
   for (let from = 0; from < 30; from += 3)
     await cluster.finish(cluster.append(1, topic, values.slice(from, from + 3)))
@@ -21,7 +21,7 @@ test('what the cache has dropped is read from the disk, from the middle of a bat
 })
 
 test('a read from the disk stops at its bounds and gives one batch at least', async (t) => {
-  const { cluster, topic } = await withTopic(t, oneBroker({ tailCacheBytes: 0 }))
+  const { cluster, topic } = await withTopic(t, oneBroker({ batchCacheBytes: 0 }))
   for (const value of ['a', 'b', 'c', 'd']) await cluster.finish(cluster.append(1, topic, [value, value]))
   const read = (bounds: object) => cluster.finish(cluster.read(1, topic, bounds))
   assert.deepEqual(await read({ recordsMax: 1 }), ['a', 'a'])
@@ -30,21 +30,29 @@ test('a read from the disk stops at its bounds and gives one batch at least', as
   assert.deepEqual(await read({ fromOffset: 3, recordsMax: 2 }), ['b', 'c', 'c'])
 })
 
-test('a committed batch that is neither cached nor indexed is never reported as missing', async (t) => {
-  const { cluster, topic } = await withTopic(t, { ...oneBroker({ tailCacheBytes: 0 }), size: 3 })
+test('a committed batch stays in memory, even beyond the budget, until the index has it', async (t) => {
+  const { cluster, topic } = await withTopic(t, { ...oneBroker({ batchCacheBytes: 0 }), size: 3 })
   const leader = cluster.leaderOf(topic)
   const partition = partitionOn(cluster, leader, topic)
   cluster.disk(leader).journal.pause()
   await cluster.finish(cluster.append(leader, topic, 'a'))
-  await cluster.refused(partition.read(readAll(topic)), 'replica-behind')
-  const reads = Promise.all([cluster.read(leader, topic), partition.offsetAt(0)])
-  await cluster.pass(50)
+  const look = async () => [
+    await cluster.read(leader, topic),
+    await partition.offsetAt(0),
+    (await partition.marks(0, 9)).map(({ baseOffset }) => baseOffset),
+  ]
+  assert.deepEqual(await cluster.finish(look()), [['a'], 0, [0]])
+  const batchNow = async () => (await cluster.finish(partition.read(readAll(topic)))).batches[0]
+  const kept = await batchNow()
+  assert.equal(await batchNow(), kept)
   cluster.disk(leader).journal.resume()
-  assert.deepEqual(await cluster.finish(reads), [['a'], 0])
+  await cluster.pass(50)
+  assert.notEqual(await batchNow(), kept, 'It comes from the disk now.')
+  assert.deepEqual(await cluster.finish(look()), [['a'], 0, [0]])
 })
 
 test('slots that added no records are passed over by readers', async (t) => {
-  const { cluster, topic } = await withTopic(t, oneBroker({ tailCacheBytes: 0 }))
+  const { cluster, topic } = await withTopic(t, oneBroker({ batchCacheBytes: 0 }))
   await cluster.finish(cluster.append(1, topic, 'a'))
   for (let count = 0; count < 5; count++)
     await cluster.refused(cluster.append(1, topic, 'x', { expectedOffset: 9 }), 'offset-mismatch')
@@ -75,7 +83,7 @@ test('a partition rejects readers above its limit as overloaded, until the waiti
 })
 
 test('a read that races with the deletion of its topic reports the deletion', async (t) => {
-  const { cluster, topic } = await withTopic(t, oneBroker({ tailCacheBytes: 0 }))
+  const { cluster, topic } = await withTopic(t, oneBroker({ batchCacheBytes: 0 }))
   await cluster.finish(cluster.append(1, topic, 'a'))
   await cluster.pass(1_000)
   // The read locates the records, which are deleted before it fetches them.
@@ -132,7 +140,10 @@ test('records of many producers at once are each stored once, in one order on al
 })
 
 test('a full append queue refuses records that wait for a slow disk, and only those', async (t) => {
-  const cluster = await TestCluster.start(t, oneBroker({ tailCacheBytes: 1_000, appendQueueBytesMax: 5_000 }))
+  const cluster = await TestCluster.start(
+    t,
+    oneBroker({ batchCacheBytes: 1_000, appendQueueBytesMax: 5_000 }),
+  )
   const topic = await cluster.topic()
   cluster.disk(1).journal.pause()
   const appends = Array.from({ length: 10 }, () => cluster.append(1, topic, 'x'.repeat(1_000)))

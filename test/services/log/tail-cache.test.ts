@@ -3,12 +3,8 @@ import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
-import {
-  BATCH_OVERHEAD_BYTES,
-  TailCache,
-  takeUpTo,
-  type TailCacheView,
-} from '../../../src/services/log/batches/tail-cache.ts'
+import { BATCH_OVERHEAD_BYTES, takeUpTo } from '../../../src/services/log/batches/offsets.ts'
+import { Tail, TailCache } from '../../../src/services/log/batches/tail-cache.ts'
 import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 
 /** The cache size of a batch of 100 bytes. */
@@ -18,14 +14,28 @@ function batchAt(baseOffset: number, recordCount = 1, byteLength = 100): Committ
   return { baseOffset, recordCount, byteLength, appendedAtMs: 0, idempotency: undefined, records: [] }
 }
 
-function fill(view: TailCacheView, count: number, from = 0): void {
+/** One partition's part of the cache. By default the index has every batch. */
+function open(cache: TailCache, indexedOffset = () => Infinity) {
+  let tail = new Tail(indexedOffset)
+  return {
+    add: (batch: CommittedBatch) => cache.add(tail, batch),
+    from: (...read: Parameters<Tail['from']>) => tail.from(...read),
+    find: (offset: number) => tail.find(offset),
+    clear() {
+      cache.clear(tail)
+      tail = new Tail(indexedOffset)
+    },
+  }
+}
+
+function fill(view: ReturnType<typeof open>, count: number, from = 0): void {
   for (let offset = from; offset < from + count; offset++) view.add(batchAt(offset))
 }
 
 const offsets = (batches: readonly CommittedBatch[] | undefined) => batches?.map((batch) => batch.baseOffset)
 
 test('readers at the tail get the same objects, from the batch that holds their offset', () => {
-  const view = new TailCache(10_000).open()
+  const view = open(new TailCache(10_000))
   view.add(batchAt(10, 5))
   view.add(batchAt(15, 5))
   const read = view.from(12, 100, 10_000)
@@ -35,7 +45,7 @@ test('readers at the tail get the same objects, from the batch that holds their 
 })
 
 test('offsets before the first or after the last cached batch are misses', () => {
-  const view = new TailCache(10_000).open()
+  const view = open(new TailCache(10_000))
   assert.equal(view.from(0, 1, 1), undefined)
   view.add(batchAt(10, 5))
   for (const offset of [9, 15]) {
@@ -45,7 +55,7 @@ test('offsets before the first or after the last cached batch are misses', () =>
 })
 
 test('a read stops at its bounds of records and bytes, and gives one batch at least', () => {
-  const view = new TailCache(10_000).open()
+  const view = open(new TailCache(10_000))
   for (const offset of [0, 10, 20]) view.add(batchAt(offset, 10))
   assert.deepEqual(offsets(view.from(0, 1, 10_000)), [0])
   assert.deepEqual(offsets(view.from(0, 10, 10_000)), [0])
@@ -58,7 +68,7 @@ test('a read stops at its bounds of records and bytes, and gives one batch at le
 
 test('all partitions share one budget: the batch that was added first goes first', () => {
   const cache = new TailCache(10 * HELD_BYTES)
-  const [a, b] = [cache.open(), cache.open()]
+  const [a, b] = [open(cache), open(cache)]
   fill(a, 5)
   fill(b, 5)
   assert.equal(cache.bytes, 10 * HELD_BYTES)
@@ -71,12 +81,24 @@ test('all partitions share one budget: the batch that was added first goes first
 
 test('a batch larger than the budget is not kept', () => {
   const cache = new TailCache(HELD_BYTES - 1)
-  const view = cache.open()
+  const view = open(cache)
   view.add(batchAt(0))
   assert.equal(cache.bytes, 0)
   assert.equal(view.from(0, 1, 1), undefined)
   view.add(batchAt(1, 1, 10))
   assert.deepEqual(offsets(view.from(1, 1, 1)), [1])
+})
+
+test('a batch is evicted only when the index has it', () => {
+  const cache = new TailCache(2 * HELD_BYTES)
+  let indexed = 1
+  const view = open(cache, () => indexed)
+  fill(view, 5)
+  assert.equal(view.find(0), undefined)
+  assert.deepEqual(offsets(view.from(1, 9, 9_999)), [1, 2, 3, 4])
+  indexed = 5
+  cache.evict()
+  assert.equal(cache.bytes, 2 * HELD_BYTES)
 })
 
 test('a partition that stops or is reset gives its bytes back, whatever comes and goes around it', () => {
@@ -88,12 +110,12 @@ test('a partition that stops or is reset gives its bytes back, whatever comes an
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const cache = new TailCache(10_000)
-      const parts = [0, 1, 2, 3].map(() => ({ view: cache.open(), next: 0 }))
+      const parts = [0, 1, 2, 3].map(() => ({ view: open(cache), next: 0 }))
       for (const { partition, kind, byteLength } of steps) {
         const part = parts[partition]!
         if (kind === 'reopen') {
           part.view.clear()
-          parts[partition] = { view: cache.open(), next: 0 }
+          parts[partition] = { view: open(cache), next: 0 }
         } else if (kind === 'reset') {
           part.view.clear()
           part.next += 10
@@ -115,7 +137,7 @@ test('a partition that stops or is reset gives its bytes back, whatever comes an
 test('deleted partitions do not accumulate in the eviction queue', () => {
   const cache = new TailCache(1e9)
   for (let round = 0; round < 100; round++) {
-    const view = cache.open()
+    const view = open(cache)
     fill(view, 100)
     view.clear()
   }
@@ -126,7 +148,7 @@ test('deleted partitions do not accumulate in the eviction queue', () => {
 test('an evicted batch is released before the next compaction', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
-  const view = new TailCache(3 * HELD_BYTES).open()
+  const view = open(new TailCache(3 * HELD_BYTES))
   const first = new WeakRef(batchAt(0))
   view.add(first.deref()!)
   fill(view, 3, 1)

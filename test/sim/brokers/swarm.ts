@@ -46,7 +46,7 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly suspectMs: number
   readonly produceTimeoutMs: number
   readonly appendQueueBytesMax: number
-  readonly tailCacheBytes: number
+  readonly batchCacheBytes: number
   /** Whether messages go through the real codecs. Passing objects directly is faster. */
   readonly isEncoded: boolean
 
@@ -185,7 +185,7 @@ function drawSettings(random: Random) {
     suspectMs: heartbeatMs * random.between(3, 8),
     produceTimeoutMs: random.pick([600, 2_000, 8_000]),
     appendQueueBytesMax: random.pick([1_500, 1024 * 1024]),
-    tailCacheBytes: random.pick([0, 2_000, 1024 * 1024]),
+    batchCacheBytes: random.pick([0, 8_000, 4 * 1024 * 1024]),
     isEncoded: random.chance(0.3),
   }
 }

@@ -71,7 +71,7 @@ test('healthy clients lose no lease and repeat no work while their coordinator k
     brokerCount: 3,
     coordinatorMoveEveryMs: 700,
     mishapRate: 0,
-    tailCacheBytes: 0,
+    batchCacheBytes: 0,
   }
   const { violation, injected, statistics } = await runGroups(9, { mutant: { ...NO_MUTANT, swarm } })
   assert.equal(violation?.message, undefined)

@@ -39,6 +39,10 @@ export abstract class StoreReader {
     return this.incarnations.minConfigurationOf(group)
   }
 
+  indexedOffset(group: GroupId): number {
+    return this.index.groups.get(this.incarnations.numberOf(group))?.applied.nextOffset ?? 0
+  }
+
   groupBytes(group: GroupId): number {
     return this.index.groups.get(this.incarnations.numberOf(group))?.bytes ?? 0
   }

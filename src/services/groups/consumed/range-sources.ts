@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { SynodError } from '../../../base/errors.ts'
 import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
+import { standsInForLeader } from '../../log/partition-log.ts'
 import { Partition } from '../../log/replica/partition.ts'
 import { json, type Call, type CallContext } from '../../../replication/routing/call.ts'
 import type { Router } from '../../../replication/routing/router.ts'
@@ -60,8 +61,9 @@ export class RangeSources {
   /** This broker, if its replica keeps up with the leader. Otherwise the same as `freshest`. */
   nearest(placement: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
     const { router } = this.#parts
-    const keepsUp = this.local(placement.group)?.isCurrent === true
-    return keepsUp && router.reachesLeader(placement.group) && !router.isCutOff(placement.group)
+    const local = this.local(placement.group)
+    // Unlike a read, a watch for new records is of no use at a replica without a leader.
+    return local !== undefined && standsInForLeader(local, router) && router.reachesLeader(local.group)
       ? router.calls.self
       : this.freshest(placement, hint)
   }

@@ -1,4 +1,4 @@
-import { endOf } from '../consumed/record-reader.ts'
+import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { Backlog, Group } from '../machine/state.ts'
 import { hasCode, ignoreExpected } from './errors.ts'
 import type { Leadership } from './leadership.ts'
@@ -62,10 +62,10 @@ async function findOffsets({ host, machine }: Leadership, backlog: Backlog) {
   const offsets: number[] = []
   let to = from
   for (let bytes = 0; to < end && offsets.length < wanted && bytes < READ_MAX.bytes;) {
-    const batch = await host.reader.batchAt(topic, partition, to)
+    const batch = await host.log.batchAt(topic, partition, to)
     const hashes = keyHashes(batch)
     for (const stop = Math.min(end, endOf(batch)); to < stop && offsets.length < wanted; to++)
-      if (hashes[to - batch.baseOffset] === key) offsets.push(to)
+      if (hashes[recordIndex(batch, to)] === key) offsets.push(to)
     bytes += batch.byteLength
   }
   return { to, offsets }

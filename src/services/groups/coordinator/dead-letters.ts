@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { SynodError } from '../../../base/errors.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
+import { recordIndex } from '../../log/batches/offsets.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
@@ -82,8 +83,8 @@ export class DeadLetters {
   async #copy(group: Group, parked: ParkedRecord, source: Topic, target: Topic): Promise<void> {
     const { host, shardId, signal } = this.#leadership
     const { partition, offset, attempts, reason, parkedAtMs } = parked
-    const batch = await host.reader.batchAt(source, partition, offset)
-    const record = batch.records[offset - batch.baseOffset]!
+    const batch = await host.log.batchAt(source, partition, offset)
+    const record = batch.records[recordIndex(batch, offset)]!
     const added: RecordHeader[] = [
       ['synod-from', `${source.name}/${group.name}/${partition}@${offset}`],
       ['synod-attempts', String(attempts)],

@@ -5,11 +5,10 @@ import { notLeader } from '../../../replication/errors.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
-import type { Log } from '../../log/port/log.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ConsumedTopics, TopicKey } from '../consumed/consumed-topics.ts'
 import type { LogEnds } from '../consumed/log-ends.ts'
-import type { RecordReader } from '../consumed/record-reader.ts'
 import { isRefusal, type Command, type Results } from '../machine/commands.ts'
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
@@ -28,10 +27,9 @@ export interface CoordinatorHost {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
-  readonly log: Log
+  readonly log: PartitionLog
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
-  readonly reader: RecordReader
   /** Tests let groups become idle after this time, instead of 15 minutes. */
   readonly idleMs: number | undefined
 }

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommittedBatch } from '../../log/port/record.ts'
-import { endOf } from '../consumed/record-reader.ts'
+import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, unreadCount } from '../machine/policy.ts'
 import type { Group } from '../machine/state.ts'
@@ -59,9 +59,9 @@ export async function withKeys(
     const end = Math.min(log.end, from + count)
     const hashes: (number | null)[] = []
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
-      const batch = await host.reader.batchAt(topic, log.partition, offset).catch(ignoreExpected)
+      const batch = await host.log.batchAt(topic, log.partition, offset).catch(ignoreExpected)
       if (batch === undefined) break
-      hashes.push(...keyHashes(batch).slice(offset - batch.baseOffset, end - batch.baseOffset))
+      hashes.push(...keyHashes(batch).slice(recordIndex(batch, offset), recordIndex(batch, end)))
       offset = endOf(batch)
       bytes += batch.byteLength
     }

@@ -201,7 +201,7 @@ async function appendedAtMs(
 ) {
   const known = cache.get(partition)
   if (known?.offset === offset) return known.atMs
-  const atMs = await host.reader.appendedAtMs(topic, partition.index, offset).catch(ignoreExpected)
+  const atMs = await host.log.appendedAtMs(topic, partition.index, offset).catch(ignoreExpected)
   if (atMs !== undefined) cache.set(partition, { offset, atMs })
   return atMs
 }

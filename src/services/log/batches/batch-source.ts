@@ -1,35 +1,50 @@
+import { SynodError } from '../../../base/errors.ts'
+import { slot, type GroupId } from '../../../base/ids.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
-import type { GroupId } from '../../../base/ids.ts'
+import { formatBallot } from '../../../consensus/paxos/ballot.ts'
+import type { Entry } from '../../../consensus/paxos/state.ts'
+import type { LogStore, OffsetMark } from '../../../replication/storage/log-store.ts'
 import type { ReadBounds } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import { takeUpTo } from './tail-cache.ts'
+import { committedBatch } from '../records/record-batch.ts'
+import { takeUpTo } from './offsets.ts'
+import { PageCache } from './page-cache.ts'
+import { Tail, TailCache } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
 export type ReadLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'holder'> & {
   readonly signal?: AbortSignal | undefined
 }
 
-/** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
-export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
-/** The limit of tracked read positions. */
-export const POSITIONS_MAX = 1_000
-/** Prefetched batches may be evicted if their reader has not returned for this long. */
-const IDLE_MS_MAX = 2_000
-
 /** Charges bytes that were loaded to the event loop, and returns a promise if further loads have to wait. */
 export type LoadPace = (byteCount: number) => Promise<void> | undefined
 
-interface Prefetched {
-  readonly batches: readonly CommittedBatch[]
-  readonly byteLength: number
-  readonly keptAtMs: number
+/** The part of the budget that only the newest batches use, so that no reader of older ones can evict them. */
+const TAIL_PART = 1 / 4
+/** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
+export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
+/** The limit of offset marks that one load reads from the index. */
+const MARKS_COUNT_MAX = 512
+
+type Batches = readonly CommittedBatch[]
+
+/** The replica whose batches a `ReplicaBatches` serves. */
+interface BatchOwner {
+  readonly group: GroupId
+  readonly logStart: number
+  /** Throws if the replica has stopped, or has trimmed the offset. */
+  checkReadable(offset: number): void
 }
 
-/**
- * Prefetches from disk for sequential readers. A read that starts where another one ended loads more than it needs, and
- * the rest is kept for the next read. All partitions of a broker share one byte budget.
- */
-export class ReadAhead {
+interface SourceOptions {
+  readonly store: Pick<LogStore, 'indexedOffset' | 'readMarks' | 'readEntries'>
+  readonly bytesMax: number
+  readonly nowMs: () => number
+  readonly pace?: LoadPace | undefined
+}
+
+/** Where all reads at a broker get their batches (DESIGN.md#batches). It holds them in memory within one budget. */
+export class BatchSource {
   /**
    * Disk reads share Node's thread pool with the journal's syncs, which would otherwise wait behind thousands of them. The limit
    * also bounds the records that are in memory before any caller is charged for them.
@@ -40,94 +55,194 @@ export class ReadAhead {
     capacity: 50_000,
     runningMax: 4,
   })
-  readonly #bytesMax: number
-  readonly #nowMs: () => number
-  readonly #pace: LoadPace | undefined
-  /** By group and next offset, oldest first. */
-  readonly #prefetched = new Map<string, Prefetched>()
-  #bytes = 0
+  readonly #shared: SharedParts
+  readonly #fetching = new Map<GroupId, Promise<unknown>>()
 
-  constructor(bytesMax: number, nowMs: () => number, pace?: LoadPace) {
-    this.#pace = pace
-    this.#bytesMax = bytesMax
-    this.#nowMs = nowMs
+  constructor({ store, bytesMax, nowMs, pace }: SourceOptions) {
+    const tails = new TailCache(bytesMax * TAIL_PART)
+    const pages = new PageCache(bytesMax * (1 - TAIL_PART), nowMs)
+    this.#shared = { store, pace, tails, pages, loads: this.loads, replicas: new Map() }
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#shared.tails.bytes + this.#shared.pages.bytes
   }
 
-  /** Reads from the batch that contains `offset`. `load` reads from disk there, and may exceed its limits a little. */
-  async read(
-    { group, offset }: { readonly group: GroupId; readonly offset: number },
-    limits: ReadLimits,
-    load: (limits: ReadLimits) => Promise<readonly CommittedBatch[]>,
-  ): Promise<readonly CommittedBatch[]> {
-    const entry = this.#remove(keyOf(group, offset))
-    const isHit = entry !== undefined && entry.batches.length > 0
-    const prefetches = entry !== undefined && this.#hasRoom()
-    const batches = isHit
-      ? entry.batches
-      : await this.#inTurn(group, limits, () => load(prefetches ? AHEAD : limits))
-    const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
-    const last = taken.at(-1)
-    if (last !== undefined)
-      this.#keep(keyOf(group, last.baseOffset + last.recordCount), batches.slice(taken.length))
-    return taken
+  open(owner: BatchOwner): ReplicaBatches {
+    return new ReplicaBatches(owner, this.#shared)
   }
 
-  /** A read whose caller has left while it waited returns nothing. Other brokers' reads take turns by partition. */
-  #inTurn(
-    group: GroupId,
-    { holder, signal }: ReadLimits,
-    load: () => Promise<readonly CommittedBatch[]>,
-  ): Promise<readonly CommittedBatch[]> {
+  /**
+   * The batch that holds a committed record, for readers that take a few records at a time and in no fixed order. On a miss,
+   * `fetch` reads from that batch on, at any replica. The result is kept, or each record would load and decode a whole batch.
+   */
+  async batchAt(group: GroupId, offset: number, fetch: () => Promise<Batches>): Promise<CommittedBatch> {
+    let batch = this.#cached(group, offset)
+    if (batch === undefined && this.#fetching.has(group)) {
+      // Concurrent readers are usually adjacent.
+      await this.#fetching.get(group)
+      batch = this.#cached(group, offset)
+    }
+    if (batch !== undefined) return batch
+    const fetching = fetch().then((batches) => {
+      // The local replica has already kept what it read.
+      if (this.#cached(group, offset) === undefined) this.#shared.pages.add(group, batches)
+      return batches[0]!
+    })
+    const forget = () => this.#fetching.delete(group)
+    this.#fetching.set(group, fetching.then(forget, forget))
+    return fetching
+  }
+
+  #cached(group: GroupId, offset: number): CommittedBatch | undefined {
+    const { replicas, pages } = this.#shared
+    return replicas.get(group)?.cached(offset) ?? pages.find(group, offset)
+  }
+}
+
+interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
+  readonly tails: TailCache
+  readonly pages: PageCache
+  readonly loads: WorkQueue
+  readonly replicas: Map<GroupId, ReplicaBatches>
+}
+
+/** The committed batches of one replica. Each of them is in the tail cache, or the index can find it, or both. */
+export class ReplicaBatches {
+  readonly #owner: BatchOwner
+  readonly #shared: SharedParts
+  /** It never serves pages from other brokers, because an unsafe recovery may have reused their offsets. */
+  readonly #pageOwner = Symbol()
+  #tail: Tail
+
+  constructor(owner: BatchOwner, shared: SharedParts) {
+    this.#owner = owner
+    this.#shared = shared
+    this.#tail = this.#newTail()
+    shared.replicas.set(owner.group, this)
+  }
+
+  /** Call this for each entry that added records, in the order of the log. */
+  add(entry: Entry, baseOffset: number): void {
+    const { tails } = this.#shared
+    tails.add(this.#tail, batchOf(entry, tails.bodyOf(entry.body), baseOffset))
+  }
+
+  /** Frees the batches that were kept beyond the budget until the index had them. */
+  turnEnded(): void {
+    this.#shared.tails.evict()
+  }
+
+  /** Call this when the replica is reset to a checkpoint. */
+  clear(): void {
+    this.#shared.tails.clear(this.#tail)
+    this.#shared.pages.clear(this.#pageOwner)
+    this.#tail = this.#newTail()
+  }
+
+  close(): void {
+    const { replicas } = this.#shared
+    this.clear()
+    if (replicas.get(this.#owner.group) === this) replicas.delete(this.#owner.group)
+  }
+
+  /** The batch that holds `offset`, if it is in memory. */
+  cached(offset: number): CommittedBatch | undefined {
+    if (offset < this.#owner.logStart) return undefined
+    return this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
+  }
+
+  /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
+  from(offset: number, limits: ReadLimits): Batches | Promise<Batches> {
+    const { recordsMax, bytesMax } = limits
+    return (
+      this.#tail.from(offset, recordsMax, bytesMax) ??
+      this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax) ??
+      this.#loadInTurn(offset, limits)
+    )
+  }
+
+  /** At least one mark, from the one that holds a committed offset. */
+  async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+    const { store } = this.#shared
+    const { group } = this.#owner
+    const isIndexed = offset < store.indexedOffset(group)
+    const marks = isIndexed
+      ? await store.readMarks(group, offset, countMax)
+      : this.#tailMarks(offset).slice(0, countMax)
+    return this.#required(marks, offset)
+  }
+
+  /** The marks that a search in the index would miss. */
+  unindexedMarks(): readonly OffsetMark[] {
+    return this.#tailMarks(
+      Math.max(this.#owner.logStart, this.#shared.store.indexedOffset(this.#owner.group)),
+    )
+  }
+
+  #tailMarks(offset: number): readonly OffsetMark[] {
+    const batches = this.#tail.from(offset, Infinity, Infinity) ?? []
+    return batches.map(({ slot: at, baseOffset, recordCount, appendedAtMs }) => ({
+      slot: slot(at!),
+      baseOffset,
+      recordCount,
+      appendedAtMs,
+    }))
+  }
+
+  #newTail(): Tail {
+    const { store } = this.#shared
+    const { group } = this.#owner
+    return new Tail(() => store.indexedOffset(group))
+  }
+
+  /** Other brokers' reads take turns by partition. */
+  #loadInTurn(offset: number, limits: ReadLimits): Promise<Batches> {
+    const { loads, pages, pace } = this.#shared
+    const { holder = { group: `partition:${this.#owner.group}`, caller: '', isAdmin: false }, signal } =
+      limits
     const wasAborted = signal?.aborted
-    const charged = holder ?? { group: `partition:${group}`, caller: '', isAdmin: false }
-    return this.loads.run(charged, async () => {
-      const batches = signal?.aborted === wasAborted ? await load() : []
+    return loads.run(holder, async () => {
+      if (signal?.aborted !== wasAborted) return []
+      const isAhead = pages.mayReadAhead(this.#pageOwner, offset, AHEAD.bytesMax)
+      const batches = await this.#load(offset, isAhead ? AHEAD : limits)
+      const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
+      pages.add(this.#pageOwner, batches, taken.at(-1))
       // A queue of loads would make every iteration of the event loop long.
-      if (this.loads.places.used > 0) await this.#pace?.(bytesOf(batches))
-      return batches
+      if (loads.places.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
+      return taken
     })
   }
 
-  #keep(key: string, rest: readonly CommittedBatch[]): void {
-    this.#remove(key)
-    const byteLength = bytesOf(rest)
-    const fits = this.#bytes + byteLength <= this.#bytesMax
-    const kept = fits ? { batches: rest, byteLength } : { batches: [], byteLength: 0 }
-    this.#prefetched.set(key, { ...kept, keptAtMs: this.#nowMs() })
-    this.#bytes += kept.byteLength
-    if (this.#prefetched.size > POSITIONS_MAX) this.#removeOldest()
-  }
-
-  /** Evicts expired entries, then checks whether one read-ahead fits. */
-  #hasRoom(): boolean {
-    const goneMs = this.#nowMs() - IDLE_MS_MAX
-    for (const { keptAtMs } of this.#prefetched.values()) {
-      if (keptAtMs > goneMs) break
-      this.#removeOldest()
+  /** May exceed the limits a little. */
+  async #load(offset: number, { recordsMax, bytesMax }: ReadLimits): Promise<Batches> {
+    this.#owner.checkReadable(offset)
+    const marks = await this.marks(offset, Math.min(MARKS_COUNT_MAX, recordsMax))
+    const [first, last] = [marks[0]!.slot, marks.at(-1)!.slot]
+    const entries = await this.#shared.store.readEntries(this.#owner.group, first, last, bytesMax)
+    const offsets = new Map(marks.map((mark) => [mark.slot, mark.baseOffset]))
+    const batches: CommittedBatch[] = []
+    for (const entry of entries) {
+      // A slot without a mark added no records.
+      const baseOffset = offsets.get(entry.slot)
+      if (baseOffset !== undefined)
+        batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
     }
-    return this.#bytes + AHEAD.bytesMax <= this.#bytesMax
+    return this.#required(batches, offset)
   }
 
-  #removeOldest(): void {
-    for (const key of this.#prefetched.keys()) return void this.#remove(key)
-  }
-
-  #remove(key: string): Prefetched | undefined {
-    const entry = this.#prefetched.get(key)
-    this.#prefetched.delete(key)
-    this.#bytes -= entry?.byteLength ?? 0
-    return entry
+  /** A committed offset is missing only if the replica was stopped, trimmed or reset meanwhile. */
+  #required<Item>(found: readonly Item[], offset: number): readonly Item[] {
+    if (found.length > 0) return found
+    this.#owner.checkReadable(offset)
+    throw recordUnavailable(`The record at offset ${offset}`)
   }
 }
 
-function keyOf(group: GroupId, offset: number): string {
-  return `${group} ${offset}`
+export function recordUnavailable(record: string): SynodError {
+  return new SynodError('replica-behind', `${record} cannot be read at the moment.`, { retryAfterMs: 1_000 })
 }
 
-function bytesOf(batches: readonly CommittedBatch[]): number {
-  return batches.reduce((sum, batch) => sum + batch.byteLength, 0)
+function batchOf(entry: Entry, body: Uint8Array, baseOffset: number): CommittedBatch {
+  return committedBatch(body, baseOffset, { slot: entry.slot, ballot: formatBallot(entry.origin) })
 }

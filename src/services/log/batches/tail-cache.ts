@@ -1,15 +1,5 @@
-import { Buffer } from 'node:buffer'
-import { invariant } from '../../../base/invariant.ts'
 import type { CommittedBatch } from '../port/record.ts'
-
-/** The newest committed batches of one partition, without gaps. Elements before `head` are evicted. */
-interface Tail {
-  batches: (CommittedBatch | undefined)[]
-  head: number
-}
-
-/** The memory of a batch in addition to its body. Without it, tiny batches would exceed the budget many times over. */
-export const BATCH_OVERHEAD_BYTES = 256
+import { batchIndex, endOf, heldBytesOf, takeUpTo } from './offsets.ts'
 
 /** Bodies below this size are copied into shared slabs, which are freed in the order in which they were filled. */
 const SMALL_BYTES_MAX = 4 * 1024
@@ -18,13 +8,66 @@ const SLAB_BYTES = 64 * 1024
 /** The eviction queue is compacted only if it has more dead entries than this. */
 const EMPTY_COUNT_MIN = 1_024
 
+/** The newest committed batches of one partition. Only `TailCache` changes it. */
+export class Tail {
+  /** Elements before `#head` are evicted. */
+  #batches: (CommittedBatch | undefined)[] = []
+  #head = 0
+  readonly #indexedOffset: () => number
+  /** The last result of `#indexedOffset`, which never falls. */
+  #knownIndexed = 0
+
+  /** `indexedOffset` returns the offset below which the index can find all batches. */
+  constructor(indexedOffset: () => number) {
+    this.#indexedOffset = indexedOffset
+  }
+
+  get oldest(): CommittedBatch | undefined {
+    return this.#batches[this.#head]
+  }
+
+  /** Batches from the one that holds `offset`. Undefined on a miss. */
+  from(offset: number, recordsMax: number, bytesMax: number): readonly CommittedBatch[] | undefined {
+    const first = batchIndex(this.#batches, this.#head, offset)
+    return first < 0 ? undefined : takeUpTo(this.#batches, first, offset, recordsMax, bytesMax)
+  }
+
+  find(offset: number): CommittedBatch | undefined {
+    const index = batchIndex(this.#batches, this.#head, offset)
+    return index < 0 ? undefined : this.#batches[index]
+  }
+
+  isIndexed(batch: CommittedBatch): boolean {
+    return endOf(batch) <= this.#knownIndexed || endOf(batch) <= (this.#knownIndexed = this.#indexedOffset())
+  }
+
+  push(batch: CommittedBatch): void {
+    this.#batches.push(batch)
+  }
+
+  /** Removes the oldest batch, and returns the bytes that it held. */
+  shift(): number {
+    const bytes = heldBytesOf(this.oldest!)
+    // Release the batch now, because the array is compacted only occasionally.
+    this.#batches[this.#head++] = undefined
+    if (this.#head > 256 && this.#head * 2 > this.#batches.length) {
+      this.#batches = this.#batches.slice(this.#head)
+      this.#head = 0
+    }
+    return bytes
+  }
+}
+
 /**
- * Caches the newest committed batches of all partitions. Subscribers at the tail never touch the disk, and share one
- * object per batch. There is one byte budget per broker, with FIFO eviction.
+ * Holds the tails of all partitions. Subscribers at the end of a log never touch the disk, and share one object per batch.
+ *
+ * The oldest batch is evicted first, but not before the index has it, since no read could find it otherwise. The cache can
+ * therefore exceed its budget by the batches that wait for the disk, which flow control bounds.
  */
 export class TailCache {
   readonly #bytesMax: number
-  #order: { readonly tail: Tail; readonly heldBytes: number }[] = []
+  /** The tail of each batch, in the order in which they were added. The index gets them in the same order. */
+  #order: Tail[] = []
   #orderHead = 0
   /** Entries after `#orderHead` whose tail was cleared. */
   #clearedCount = 0
@@ -58,40 +101,28 @@ export class TailCache {
     return this.#slab.subarray(start, this.#slabEnd)
   }
 
-  open(): TailCacheView {
-    let tail: Tail = { batches: [], head: 0 }
-    return {
-      add: (batch) => this.#add(tail, batch),
-      from: (offset, recordsMax, bytesMax) => sliceFrom(tail, offset, recordsMax, bytesMax),
-      find: (offset) => tail.batches[indexOf(tail, offset)],
-      clear: () => {
-        this.#clear(tail)
-        // Use a new tail, so that old entries of the eviction queue cannot evict new batches.
-        tail = { batches: [], head: 0 }
-      },
-    }
+  /** Batches must be added in offset order, without gaps. */
+  add(tail: Tail, batch: CommittedBatch): void {
+    tail.push(batch)
+    this.#order.push(tail)
+    this.#bytes += heldBytesOf(batch)
+    this.evict()
   }
 
-  #add(tail: Tail, batch: CommittedBatch): void {
-    tail.batches.push(batch)
-    const heldBytes = heldBytesOf(batch)
-    this.#order.push({ tail, heldBytes })
-    this.#bytes += heldBytes
-    while (this.#bytes > this.#bytesMax && this.#orderHead < this.#order.length) {
-      const oldest = this.#order[this.#orderHead++]!
-      // The bytes of a cleared tail were already subtracted.
-      if (dropFirst(oldest.tail)) this.#bytes -= oldest.heldBytes
-      else this.#clearedCount--
+  evict(): void {
+    for (; this.#bytes > this.#bytesMax; this.#orderHead++) {
+      const tail = this.#order[this.#orderHead]!
+      const { oldest } = tail
+      if (oldest === undefined) this.#clearedCount--
+      else if (tail.isIndexed(oldest)) this.#bytes -= tail.shift()
+      else break
     }
     this.#compactOrder()
   }
 
-  #clear(tail: Tail): void {
-    for (const batch of tail.batches.slice(tail.head))
-      if (batch !== undefined) this.#bytes -= heldBytesOf(batch)
-    this.#clearedCount += tail.batches.length - tail.head
-    tail.batches = []
-    tail.head = 0
+  /** The tail must not be used again: its old places in the eviction queue would evict its new batches. */
+  clear(tail: Tail): void {
+    for (; tail.oldest !== undefined; this.#clearedCount++) this.#bytes -= tail.shift()
     this.#compactOrder()
   }
 
@@ -99,81 +130,8 @@ export class TailCache {
   #compactOrder(): void {
     const emptyCount = this.#orderHead + this.#clearedCount
     if (emptyCount <= EMPTY_COUNT_MIN || emptyCount * 2 <= this.#order.length) return
-    this.#order = this.#order.slice(this.#orderHead).filter(({ tail }) => tail.batches.length > 0)
+    this.#order = this.#order.slice(this.#orderHead).filter(({ oldest }) => oldest !== undefined)
     this.#orderHead = 0
     this.#clearedCount = 0
   }
-}
-
-/** One partition's part of the cache. */
-export interface TailCacheView {
-  /** Batches must be added in offset order, without gaps. */
-  add(batch: CommittedBatch): void
-  /** Batches from the one that contains `offset`. Undefined on a cache miss. */
-  from(offset: number, recordsMax: number, bytesMax: number): readonly CommittedBatch[] | undefined
-  find(offset: number): CommittedBatch | undefined
-  /** Call this when the partition stops or is reset to a checkpoint. */
-  clear(): void
-}
-
-function heldBytesOf({ byteLength }: CommittedBatch): number {
-  return byteLength + BATCH_OVERHEAD_BYTES
-}
-
-function dropFirst(tail: Tail): boolean {
-  if (tail.head >= tail.batches.length) return false
-  // Release the batch now, because the array is compacted only occasionally.
-  tail.batches[tail.head++] = undefined
-  if (tail.head > 256 && tail.head * 2 > tail.batches.length) {
-    tail.batches = tail.batches.slice(tail.head)
-    tail.head = 0
-  }
-  return true
-}
-
-/** Index of the batch that holds `offset`, -1 when none does. */
-function indexOf({ batches, head }: Tail, offset: number): number {
-  let low = head
-  let high = batches.length - 1
-  while (low <= high) {
-    const middle = (low + high) >> 1
-    const batch = batches[middle]
-    invariant(batch !== undefined, 'The cached batches have no gaps.')
-    if (offset < batch.baseOffset) high = middle - 1
-    else if (offset >= batch.baseOffset + batch.recordCount) low = middle + 1
-    else return middle
-  }
-  return -1
-}
-
-function sliceFrom(
-  tail: Tail,
-  offset: number,
-  recordsMax: number,
-  bytesMax: number,
-): readonly CommittedBatch[] | undefined {
-  const first = indexOf(tail, offset)
-  if (first < 0) return undefined
-  return takeUpTo(tail.batches, first, offset, recordsMax, bytesMax)
-}
-
-/** Takes at least one batch from index `first`, up to the limits. Records are counted from `offset`. */
-export function takeUpTo(
-  batches: readonly (CommittedBatch | undefined)[],
-  first: number,
-  offset: number,
-  recordsMax: number,
-  bytesMax: number,
-): readonly CommittedBatch[] {
-  const taken: CommittedBatch[] = []
-  let bytes = 0
-  for (let index = first; index < batches.length; index++) {
-    const batch = batches[index]
-    invariant(batch !== undefined, 'The cached batches have no gaps.')
-    if (taken.length > 0 && (batch.baseOffset - offset >= recordsMax || bytes + batch.byteLength > bytesMax))
-      break
-    bytes += batch.byteLength
-    taken.push(batch)
-  }
-  return taken
 }

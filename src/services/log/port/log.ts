@@ -56,7 +56,7 @@ export interface AppendReceipt {
   readonly recordCount: number
   readonly appendedAtMs: number
   readonly duplicate: boolean
-  /** The slot that holds the records. It is missing for a duplicate, and if the leader is an older broker. */
+  /** The slot that holds the records. It is missing for a duplicate. */
   readonly slot?: number
   readonly leader: BrokerId
 }

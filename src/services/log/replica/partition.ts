@@ -1,37 +1,32 @@
 import { Waiters } from '../../../base/time/waiters.ts'
-import { slot, type GroupId } from '../../../base/ids.ts'
+import type { GroupId } from '../../../base/ids.ts'
 import type { ReadBounds, ReadResult } from '../port/log.ts'
-import type { CommittedBatch, LogPlace } from '../port/record.ts'
+import type { CommittedBatch } from '../port/record.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 import { SynodError } from '../../../base/errors.ts'
-import { formatBallot } from '../../../consensus/paxos/ballot.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { OffsetMark } from '../../../replication/storage/log-store.ts'
 import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
-import { AllInSyncAcks } from './pending-appends.ts'
+import { AllInSyncAcks, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from '../../../replication/errors.ts'
-import { onceIndexed } from '../index-lag.ts'
 import { LateCheckpoints, Replays } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
-import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
+import { peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
-import type { ReadLimits, ReadAhead } from '../batches/batch-source.ts'
+import type { BatchSource, ReadLimits, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
-import { RunningAppends } from '../running-appends.ts'
-import type { TailCache, TailCacheView } from '../batches/tail-cache.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Trimming } from '../retention/trimming.ts'
 
 /** Shared by all partitions of a broker. */
 interface RecordResources {
-  readonly cache: TailCache
-  readonly ahead: ReadAhead
+  readonly batches: BatchSource
   readonly time: RecordTime
 }
 
@@ -47,8 +42,6 @@ export function recordsKind(resources: RecordResources): GroupKind<Partition> {
   }
 }
 
-/** The limit of offset marks that one cache miss reads from the index. */
-const MARKS_COUNT_MAX = 512
 /** The limit of readers that wait for new records of one partition. */
 export const READERS_MAX = 100_000
 
@@ -59,8 +52,8 @@ export class Partition implements HostedGroup {
   readonly appends = new RunningAppends()
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
-  readonly #shared: RecordResources & Pick<GroupStart, 'host'>
-  readonly #cache: TailCacheView
+  readonly #shared: Pick<PartitionOptions, 'host' | 'time'>
+  readonly #batches: ReplicaBatches
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
@@ -73,9 +66,9 @@ export class Partition implements HostedGroup {
 
   constructor(options: PartitionOptions) {
     this.group = options.group
-    const { host, cache, ahead, time, config, applied, replays } = options
-    this.#shared = { host, cache, ahead, time }
-    this.#cache = cache.open()
+    const { host, batches, time, config, applied, replays } = options
+    this.#shared = { host, time }
+    this.#batches = batches.open(this)
     this.#machine = new RecordMachine(config)
     this.#machine.restore(options.rows, applied)
     this.#rates = new RateHistory(applied.lastAppendedAtMs)
@@ -95,7 +88,7 @@ export class Partition implements HostedGroup {
         turnEnded: () => this.#turnEnded(),
         roleChanged: options.onLeaderChange,
         wasReset: () => {
-          this.#cache.clear()
+          this.#batches.clear()
           this.#ownLag.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
@@ -188,27 +181,29 @@ export class Partition implements HostedGroup {
     return this.isCurrent ? read : { ...read, isPartial: true }
   }
 
+  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
+  checkReadable(offset: number): void {
+    if (this.#stopError !== undefined) throw this.#stopError
+    this.#checkNotTrimmed(offset)
+  }
+
   /** The first offset appended at or after the time, or the high watermark. */
   async offsetAt(timeMs: number): Promise<number> {
     const { host, time } = this.#shared
     const nowMs = time.nowMs()
     const timeOf = (mark: OffsetMark) => this.#timeOf(mark, nowMs)
-    const find = () => this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
     const end = this.highWatermark
-    let mark = await find()
-    if (mark === undefined && end > this.logStart) {
-      // The newest batches may match, but may not be in the index yet.
-      await this.marks(end - 1, 1)
-      mark = await find()
-    }
+    // This comes first, because the cache may evict these batches during the search.
+    const newest = this.#batches.unindexedMarks().find((each) => timeOf(each) >= timeMs)
+    const mark = (await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))) ?? newest
     return Math.max(this.logStart, Math.min(mark?.baseOffset ?? end, this.highWatermark))
   }
 
   /** The batches from the one that holds a committed offset, with times that never fall. */
   async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
-    const { host, time } = this.#shared
-    const marks = await this.#onceIndexed(offset, () => host.store.readMarks(this.group, offset, countMax))
-    const nowMs = time.nowMs()
+    this.checkReadable(offset)
+    const marks = await this.#batches.marks(offset, countMax)
+    const nowMs = this.#shared.time.nowMs()
     return marks.map((mark) => ({ ...mark, appendedAtMs: this.#timeOf(mark, nowMs) }))
   }
 
@@ -235,7 +230,7 @@ export class Partition implements HostedGroup {
     this.#lateCheckpoints.stop()
     this.#waiters.wakeThrough(Infinity)
     this.#allInSyncAcks.giveUp()
-    this.#cache.clear()
+    this.#batches.close()
   }
 
   /**
@@ -261,7 +256,7 @@ export class Partition implements HostedGroup {
   }
 
   /** Retries once if the log was trimmed during the read. */
-  async #retryIfTrimmed<T>(read: () => Promise<T>): Promise<T> {
+  async #retryIfTrimmed<T>(read: () => T | Promise<T>): Promise<T> {
     try {
       return await read()
     } catch (error) {
@@ -273,7 +268,7 @@ export class Partition implements HostedGroup {
   #readBatches(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
     return this.#retryIfTrimmed(() => {
       this.#checkNotTrimmed(from)
-      return this.#batchesFrom(from, limits)
+      return this.#batches.from(from, limits)
     })
   }
 
@@ -284,12 +279,12 @@ export class Partition implements HostedGroup {
   #applied(entry: Entry, result: AppliedBatch): void {
     if (result.kind !== 'appended') return
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
-    const body = this.#shared.cache.bodyOf(entry.body)
-    this.#cache.add(committedBatch(body, result.baseOffset, placeOf(entry)))
+    this.#batches.add(entry, result.baseOffset)
   }
 
   #turnEnded(): void {
     if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
+    this.#batches.turnEnded()
     this.#ownLag.observe()
     this.#trimming.turnEnded()
     this.#lateCheckpoints.turnEnded()
@@ -299,51 +294,6 @@ export class Partition implements HostedGroup {
     this.#waiters.wakeThrough(highWatermark - 1)
   }
 
-  async #batchesFrom(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
-    const cached = this.#cache.from(from, limits.recordsMax, limits.bytesMax)
-    if (cached !== undefined) return cached
-    const position = { group: this.group, offset: from }
-    const read = (more: ReadLimits) => this.#onceIndexed(from, () => this.#readFromDisk(from, more))
-    return this.#shared.ahead.read(position, limits, read)
-  }
-
-  #onceIndexed<Item>(offset: number, read: () => Promise<readonly Item[]>): Promise<readonly Item[]> {
-    return onceIndexed(this.#shared.host.loop.clock, () => {
-      if (this.#stopError !== undefined) throw this.#stopError
-      this.#checkNotTrimmed(offset)
-      return read()
-    })
-  }
-
-  /** Reads from disk. May exceed the limits a little. */
-  async #readFromDisk(
-    from: number,
-    { recordsMax, bytesMax }: ReadLimits,
-  ): Promise<readonly CommittedBatch[]> {
-    const { store } = this.#shared.host
-    const countMax = Math.min(MARKS_COUNT_MAX, recordsMax)
-    const marks = (await store.readMarks(this.group, from, countMax)).filter(
-      (mark) => mark.baseOffset < this.highWatermark,
-    )
-    const first = marks[0]
-    const last = marks.at(-1)
-    if (first === undefined || last === undefined) return []
-    const entries = await store.readEntries(this.group, slot(first.slot), slot(last.slot), bytesMax)
-    return this.#withOffsets(marks, entries)
-  }
-
-  /** Combines entries with their offsets. A slot without a mark added no records. */
-  #withOffsets(marks: readonly OffsetMark[], entries: readonly Entry[]): readonly CommittedBatch[] {
-    const bySlot = new Map(marks.map((mark) => [mark.slot, mark.baseOffset]))
-    const batches: CommittedBatch[] = []
-    for (const entry of entries) {
-      const baseOffset = bySlot.get(entry.slot)
-      if (baseOffset !== undefined)
-        batches.push(this.#cache.find(baseOffset) ?? committedBatch(entry.body, baseOffset, placeOf(entry)))
-    }
-    return batches
-  }
-
   /** Appends do not wait for a voter that has left the in-sync set. */
   #checkAllAcks(): void {
     if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
@@ -351,10 +301,6 @@ export class Partition implements HostedGroup {
     const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)
     this.#allInSyncAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
   }
-}
-
-function placeOf(entry: Entry): LogPlace {
-  return { slot: entry.slot, ballot: formatBallot(entry.origin) }
 }
 
 function tuningOf(config: TopicConfig): PaxosTuning {

@@ -92,7 +92,7 @@ test('a scrape leaves out an age that cannot be read, or not in time', async (t)
   const { cluster, produce, describe, coordinator } = await groupScene(t)
   await produce('abc')
   const coordinators = cluster.services(coordinator()).coordinators.all()
-  const read = t.mock.method(coordinators[0]!.leadership.host.reader, 'appendedAtMs', (): Promise<number> =>
+  const read = t.mock.method(coordinators[0]!.leadership.host.log, 'appendedAtMs', (): Promise<number> =>
     Promise.reject(new SynodError('no-leader', 'There is none.')),
   )
   await describe()

@@ -22,7 +22,7 @@ export function brokerConfig(
     overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000 },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
-      tailCacheBytes: swarm.tailCacheBytes,
+      batchCacheBytes: swarm.batchCacheBytes,
       appendQueueBytesMax: swarm.appendQueueBytesMax,
     },
   }

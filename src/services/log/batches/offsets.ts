@@ -1,0 +1,66 @@
+// Finds records by offset. A batch holds consecutive offsets, and begins where the previous one ends. The log and the
+// consumer groups leave that assumption to this file.
+import { invariant } from '../../../base/invariant.ts'
+import type { CommittedBatch, StoredRecord } from '../port/record.ts'
+
+/** The memory of a batch in addition to its body. Without it, tiny batches would exceed a budget many times over. */
+export const BATCH_OVERHEAD_BYTES = 256
+
+type Span = Pick<CommittedBatch, 'baseOffset' | 'recordCount'>
+/** In offset order. Only elements before the first one that a function is given may be undefined. */
+type Batches = readonly (CommittedBatch | undefined)[]
+
+export function heldBytesOf({ byteLength }: CommittedBatch): number {
+  return byteLength + BATCH_OVERHEAD_BYTES
+}
+
+/** The offset after the batch's last record. */
+export function endOf({ baseOffset, recordCount }: Span): number {
+  return baseOffset + recordCount
+}
+
+/** The index in `batch.records` of the record at this offset. */
+export function recordIndex({ baseOffset }: Span, offset: number): number {
+  return offset - baseOffset
+}
+
+/** The batch's records from offset `from` up to, but not including, offset `end`. */
+export function recordsBetween(batch: CommittedBatch, from: number, end: number): readonly StoredRecord[] {
+  return batch.records.slice(recordIndex(batch, from), recordIndex(batch, end))
+}
+
+/** The index of the batch that holds `offset`, or -1. */
+export function batchIndex(batches: Batches, first: number, offset: number): number {
+  let low = first
+  let high = batches.length - 1
+  while (low <= high) {
+    const middle = (low + high) >> 1
+    const batch = batches[middle]
+    invariant(batch !== undefined, 'The cached batches have no gaps.')
+    if (offset < batch.baseOffset) high = middle - 1
+    else if (offset >= endOf(batch)) low = middle + 1
+    else return middle
+  }
+  return -1
+}
+
+/** Takes at least one batch from index `first`, up to the limits. Records are counted from `offset`. */
+export function takeUpTo(
+  batches: Batches,
+  first: number,
+  offset: number,
+  recordsMax: number,
+  bytesMax: number,
+): readonly CommittedBatch[] {
+  const taken: CommittedBatch[] = []
+  let bytes = 0
+  for (let index = first; index < batches.length; index++) {
+    const batch = batches[index]
+    invariant(batch !== undefined, 'The cached batches have no gaps.')
+    if (taken.length > 0 && (batch.baseOffset - offset >= recordsMax || bytes + batch.byteLength > bytesMax))
+      break
+    bytes += batch.byteLength
+    taken.push(batch)
+  }
+  return taken
+}

@@ -1,0 +1,118 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import { batchIndex, endOf, heldBytesOf, takeUpTo } from './offsets.ts'
+
+/** It bounds the search for a page, and the transport's buffers that small pages keep alive. */
+export const PAGES_MAX = 256
+/** Pages that were read ahead may fill this part of the cache. The rest is left to pages that are read repeatedly. */
+const AHEAD_PART = 2 / 3
+/** A page that was read ahead may be evicted if its reader has not returned for this long. */
+const IDLE_MS_MAX = 2_000
+
+/** A replica, for the pages from its own disk, or a partition, for those from other brokers. */
+export type PageOwner = symbol | GroupId
+
+/** Consecutive batches that were loaded together. */
+interface Page {
+  readonly owner: PageOwner
+  readonly batches: readonly CommittedBatch[]
+  readonly start: number
+  readonly end: number
+  readonly bytes: number
+}
+
+/** Keeps recently loaded batches of all partitions. It evicts the pages that were read to their end first. */
+export class PageCache {
+  readonly #bytesMax: number
+  readonly #nowMs: () => number
+  readonly #byOwner = new Map<PageOwner, Page[]>()
+  /** The pages whose last batch is still unread, with the time of their last use. Least recently used first. */
+  readonly #ahead = new Map<Page, number>()
+  /** All other pages, oldest first. */
+  readonly #finished = new Set<Page>()
+  #bytes = 0
+
+  constructor(bytesMax: number, nowMs: () => number) {
+    this.#bytesMax = bytesMax
+    this.#nowMs = nowMs
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The batch that holds `offset`. */
+  find(owner: PageOwner, offset: number): CommittedBatch | undefined {
+    const page = this.#pageAt(owner, offset)
+    const batch = page?.batches[batchIndex(page.batches, 0, offset)]
+    if (page !== undefined) this.#used(page, batch)
+    return batch
+  }
+
+  /** Batches from the one that holds `offset`. Undefined on a miss. */
+  from(
+    owner: PageOwner,
+    offset: number,
+    recordsMax: number,
+    bytesMax: number,
+  ): readonly CommittedBatch[] | undefined {
+    const page = this.#pageAt(owner, offset)
+    if (page === undefined) return undefined
+    const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, recordsMax, bytesMax)
+    // The remains of an earlier, smaller read must not cut this one short.
+    if (taken.at(-1) === page.batches.at(-1) && this.#finished.has(page)) return undefined
+    this.#used(page, taken.at(-1))
+    return taken
+  }
+
+  /** Whether a read at `offset` continues an earlier one, and there is room to load `bytes` for its next reads. */
+  mayReadAhead(owner: PageOwner, offset: number, bytes: number): boolean {
+    if (this.#byOwner.get(owner)?.some(({ end }) => end === offset) !== true) return false
+    const idleMs = this.#nowMs() - IDLE_MS_MAX
+    let aheadBytes = bytes
+    for (const [page, usedAtMs] of this.#ahead) {
+      if (usedAtMs > idleMs) aheadBytes += page.bytes
+      else this.#remove(page)
+    }
+    return aheadBytes <= this.#bytesMax * AHEAD_PART && this.#ahead.size < PAGES_MAX * AHEAD_PART
+  }
+
+  /** Adds at least one batch. Their reader has taken them up to `lastTaken`. */
+  add(owner: PageOwner, batches: readonly CommittedBatch[], lastTaken = batches.at(-1)): void {
+    const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
+    const page = { owner, batches, start: batches[0]!.baseOffset, end: endOf(batches.at(-1)!), bytes }
+    const pages = this.#byOwner.get(owner) ?? []
+    this.#byOwner.set(owner, pages)
+    pages.push(page)
+    this.#bytes += bytes
+    this.#ahead.set(page, this.#nowMs())
+    this.#used(page, lastTaken)
+    while (this.#bytes > this.#bytesMax || this.#ahead.size + this.#finished.size > PAGES_MAX) {
+      const [oldest] = this.#finished.size > 0 ? this.#finished : this.#ahead.keys()
+      this.#remove(oldest!)
+    }
+  }
+
+  clear(owner: PageOwner): void {
+    for (const page of this.#byOwner.get(owner)?.slice() ?? []) this.#remove(page)
+  }
+
+  #pageAt(owner: PageOwner, offset: number): Page | undefined {
+    return this.#byOwner.get(owner)?.findLast(({ start, end }) => start <= offset && offset < end)
+  }
+
+  #used(page: Page, lastTaken: CommittedBatch | undefined): void {
+    if (!this.#ahead.delete(page)) return
+    if (lastTaken === page.batches.at(-1)) this.#finished.add(page)
+    else this.#ahead.set(page, this.#nowMs())
+  }
+
+  #remove(page: Page): void {
+    const pages = this.#byOwner.get(page.owner)!
+    pages.splice(pages.indexOf(page), 1)
+    if (pages.length === 0) this.#byOwner.delete(page.owner)
+    this.#ahead.delete(page)
+    this.#finished.delete(page)
+    this.#bytes -= page.bytes
+  }
+}
