@@ -29,7 +29,7 @@ const PORTS = [
   ...inside('src/services', 'log/port access metadata/port groups/port insight/port'),
   'src/consensus/trace',
 ]
-const SERVED = 'src/api/http/console/served.ts'
+const SERVED = 'src/api/http/docs/served.ts'
 const CLIENT = 'clients/typescript/src'
 
 /** These parts see less: besides src/base and themselves, only what is listed. The longest matching name applies. */

@@ -1,4 +1,4 @@
-import type { Provider } from '../../src/api/http/console/served.ts'
+import type { Provider } from '../../src/api/http/docs/served.ts'
 import { caller, logIn, loginProblem, reloadCaller } from './caller.ts'
 import { HOME } from './connection.ts'
 import { SERVED } from './served.ts'

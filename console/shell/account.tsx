@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Provider } from '../../src/api/http/console/served.ts'
+import type { Provider } from '../../src/api/http/docs/served.ts'
 import { caller, hasLoginEnded, isLoggedIn, logIn, logOut, needsLogin, ruleOutcomes } from '../api/caller.ts'
 import { currentBroker, HOME } from '../api/connection.ts'
 import { useAction } from '../api/hooks.ts'

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import { BASE_URL } from '../../../src/api/http/docs/served.ts'
 import { curlOf, wscatOf } from '../../snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../snippets/languages.ts'
 import { exampleCall } from '../example-call.ts'

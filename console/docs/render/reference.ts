@@ -1,4 +1,4 @@
-import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import { BASE_URL } from '../../../src/api/http/docs/served.ts'
 import type { Operation } from '../openapi.ts'
 import type { Api } from './api.ts'
 import { heading, html, prose, type Html } from './html.ts'

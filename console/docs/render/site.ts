@@ -1,5 +1,5 @@
 /** Renders all pages of the documentation. console/bundle.mjs runs this in Node, at the root of the repository. */
-import { pageFile, SEARCH_FILE, type Variant } from '../../../src/api/http/console/served.ts'
+import { pageFile, SEARCH_FILE, type Variant } from '../../../src/api/http/docs/served.ts'
 import { HTTP_STATUS } from '../../../src/api/http/problem.ts'
 import { ERROR_CODES, ERRORS } from '../../../src/base/error-codes.ts'
 import type { SearchEntry } from '../../shell/rank-docs.ts'

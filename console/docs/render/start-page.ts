@@ -1,4 +1,4 @@
-import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import { BASE_URL } from '../../../src/api/http/docs/served.ts'
 import { VERSION } from '../../../src/base/version.ts'
 import { codeBlock, heading, html } from './html.ts'
 import type { Page, Sidebar } from './layout.ts'

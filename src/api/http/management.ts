@@ -3,7 +3,7 @@ import type { Pool } from '../../base/pools/pool.ts'
 import { createSingleRequestServer } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
 import type { Health } from '../../base/status.ts'
-import { isProbePath, probeResponse } from './admin/probes.ts'
+import { isProbePath, probeResponse } from './routes/probes.ts'
 import type { GatewayOptions } from './options.ts'
 import { mayBeRebound } from './server/cors.ts'
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 
 import { ERROR_CODES } from '../../../src/base/error-codes.ts'
-import { ENDPOINTS } from '../../../src/api/http/docs/endpoints.ts'
+import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
 import { openapiDocument, toYaml } from '../../../src/api/http/docs/document.ts'
 import { asyncapiDocument } from '../../../src/api/http/docs/asyncapi.ts'
 import {

@@ -7,7 +7,7 @@ import { SynodError } from '../../../src/base/errors.ts'
 import { answerTo, openGateway, openWithTopic, problem } from './support/open-gateway.ts'
 import { endpoint, type Endpoint } from '../../../src/api/http/api/endpoint.ts'
 import { createApp } from '../../../src/api/http/app.ts'
-import { ENDPOINTS } from '../../../src/api/http/docs/endpoints.ts'
+import { ENDPOINTS } from '../../../src/api/http/routes/index.ts'
 
 test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
   const { api } = await openGateway(t)

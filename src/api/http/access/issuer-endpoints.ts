@@ -16,7 +16,7 @@ import {
   issuerShape,
   issuerSpecSchema,
   specOf,
-} from './issuer-schemas.ts'
+} from '../routes/issuers.ts'
 import { brokersBehind } from './schemas.ts'
 
 const params = z.object({ issuer: issuerName })

@@ -8,7 +8,7 @@ import { operationJson } from '../api/operation-json.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
 import { recoveryJson } from '../../../services/metadata/port/operation.ts'
-import { locationOf, namedBroker, started } from './operations.ts'
+import { locationOf, namedBroker, started } from '../routes/operations.ts'
 
 const topicName = z.string().openapi({ description: 'The topic, which may be internal.', example: 'orders' })
 const brokers = (description: string) => z.array(brokerIdSchema('A broker.')).describe(description)

@@ -2,7 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { CLUSTER_FEED } from '../feeds/cluster-feed.ts'
-import { feedEndpoint } from '../feeds/feed-endpoint.ts'
+import { feedEndpoint } from '../routes/feeds.ts'
 
 export const CLUSTER_EVENTS_ENDPOINT = feedEndpoint(CLUSTER_FEED, {
   path: '/v1/cluster/events',

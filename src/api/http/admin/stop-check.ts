@@ -5,7 +5,7 @@ import { endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse } from '../api/responses.ts'
 import { count, partitionNumber, topicNameSchema } from '../api/schemas.ts'
-import { namedMember } from './cluster.ts'
+import { namedMember } from '../routes/cluster.ts'
 
 const impactSchema = z.enum(IMPACTS).openapi('StopImpact', {
   description:

@@ -2,7 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { sendResponse } from '../server/response.ts'
 import { builtFile } from './files.ts'
-import { sendBuiltFile } from './page.ts'
+import { sendBuiltFile } from '../routes/console.ts'
 
 export const CONSOLE_PATH = '/console/'
 /** No screen's path looks like this, because topics and groups are one level deeper. */

@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 
 import { asyncapiDocument } from './asyncapi.ts'
 import { openapiDocument, toYaml } from './document.ts'
-import { ENDPOINTS } from './endpoints.ts'
+import { ENDPOINTS } from '../routes/index.ts'
 
 /** `npm run openapi`: writes the checked-in documents to the given folder (default: openapi). */
 const folder = process.argv[2] ?? 'openapi'

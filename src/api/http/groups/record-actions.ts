@@ -14,7 +14,7 @@ import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count } from '../api/schemas.ts'
 import { checkDistinct, parseRecordId } from '../records/group-fields.ts'
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
-import { errorSchema, recordStateSchema } from './schemas.ts'
+import { errorSchema, recordStateSchema } from '../routes/group-status.ts'
 
 const actionSchema = z
   .strictObject({

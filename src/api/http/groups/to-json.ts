@@ -4,7 +4,7 @@ import type { GroupInfo, GroupStatus, GroupSummary } from '../../../services/gro
 import type { Topic } from '../../../base/topic.ts'
 import { recordIdText } from '../records/group-fields.ts'
 import { timeText } from '../records/timestamp.ts'
-import type { groupInfoSchema, groupStatusSchema, groupSummarySchema } from './schemas.ts'
+import type { groupInfoSchema, groupStatusSchema, groupSummarySchema } from '../routes/group-status.ts'
 
 export function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
   return { ...definitionJson(topic.name, group), positions: [...group.positions] }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
-import { preferredType } from '../../../../src/api/http/docs/pages.ts'
+import { preferredType } from '../../../../src/api/http/routes/pages.ts'
 import { errorOf } from '../../../support/errors.ts'
 
 const OFFERED = ['text/markdown', 'text/html', 'application/json'] as const

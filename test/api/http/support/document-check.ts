@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 
 import type { Route } from '../../../../src/api/http/api/endpoint.ts'
 import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
-import { ENDPOINTS } from '../../../../src/api/http/docs/endpoints.ts'
+import { ENDPOINTS } from '../../../../src/api/http/routes/index.ts'
 import { COMMON_CODES } from '../../../../src/api/http/api/responses.ts'
 import { problemSchema } from '../../../../src/api/http/api/schemas.ts'
 

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { partitionNumber, topicNameSchema } from '../../api/schemas.ts'
 import { feedEventSchema } from '../../feeds/event-schemas.ts'
-import { afterSchema } from '../../feeds/feed-endpoint.ts'
+import { afterSchema } from '../../routes/feeds.ts'
 import { FEEDS, type FeedName } from '../../feeds/feeds.ts'
 import { slotSchema } from '../../feeds/paxos-feed.ts'
 import { id, sid } from './frame-ids.ts'

@@ -13,13 +13,13 @@ import {
   UNREACHABLE,
 } from '../api/responses.ts'
 import { leaderMoveSchema, offsetsSchema, trimmedSchema, trimSchema } from '../api/schemas.ts'
-import { feedEndpoint } from '../feeds/feed-endpoint.ts'
+import { feedEndpoint } from './feeds.ts'
 import { PAXOS_FEED, slotSchema } from '../feeds/paxos-feed.ts'
 import { findTarget } from '../follow/target.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
-import { paxosJson } from './to-json.ts'
+import { paxosJson } from '../admin/to-json.ts'
 
 export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
   endpoint({

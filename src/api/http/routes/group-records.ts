@@ -26,8 +26,8 @@ import { timeText } from '../records/timestamp.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { choice, wholeNumber, type Query } from '../server/request.ts'
 import { sendJson, reserveUntilSent } from '../server/response.ts'
-import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
-import { ERROR_CHARS_MAX, errorSchema, failuresShape, recordStateSchema } from './schemas.ts'
+import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
+import { ERROR_CHARS_MAX, errorSchema, failuresShape, recordStateSchema } from './group-status.ts'
 
 /** delivery:partition@offset */
 const PAGE_KEY = /^\d{1,15}:\d{1,5}@\d{1,15}$/

@@ -25,15 +25,15 @@ import {
   groupRef,
   groupToChange,
   ifMatch,
-} from './group-ref.ts'
+} from '../groups/group-ref.ts'
 import {
   groupChangeSchema,
   groupInfoSchema,
   groupListSchema,
   groupSpecSchema,
   groupStatusSchema,
-} from './schemas.ts'
-import { groupInfoJson, groupStatusJson, groupSummaryJson } from './to-json.ts'
+} from './group-status.ts'
+import { groupInfoJson, groupStatusJson, groupSummaryJson } from '../groups/to-json.ts'
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
 const GROUP_CHANGE = { config: { attemptsMax: 10 } }

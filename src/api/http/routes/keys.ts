@@ -10,7 +10,7 @@ import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/p
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { listSchema, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from './schemas.ts'
+import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from '../access/schemas.ts'
 
 const keyId = z.string().regex(KEY_ID).openapi({
   description: 'The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.',

@@ -14,7 +14,7 @@ import { drained } from '../server/drain-monitor.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
-import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from './feed.ts'
+import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '../feeds/feed.ts'
 
 const HEARTBEAT_MS = 15_000
 

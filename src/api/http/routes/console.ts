@@ -3,8 +3,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { clusterName, type GatewayContext, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
-import { unzipped } from './files.ts'
-import type { Provider, Served } from './served.ts'
+import { unzipped } from '../console/files.ts'
+import type { Provider, Served } from '../docs/served.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',

@@ -6,8 +6,8 @@ import { SynodError } from '../../../base/errors.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { CONSOLE_PATH, pageRoute } from '../console/endpoints.ts'
 import { builtFile, builtFileNames, unzipped } from '../console/files.ts'
-import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from '../console/page.ts'
-import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../console/served.ts'
+import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from './console.ts'
+import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, hintUrl, type RequestContext } from '../server/context.ts'
 
 type PageType = (typeof PAGE_TYPES)[number]

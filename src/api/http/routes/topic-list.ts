@@ -10,7 +10,7 @@ import { booleanParameter } from '../api/parameters.ts'
 import { jsonResponse } from '../api/responses.ts'
 import { topicListSchema } from '../api/statistics-schemas.ts'
 import type { RequestContext } from '../server/context.ts'
-import { rateJson, topicSummaryJson } from './to-json.ts'
+import { rateJson, topicSummaryJson } from '../admin/to-json.ts'
 
 /** The value by which each order sorts, largest first. Topics with equal values are sorted by name. */
 const ORDERS = {

@@ -11,7 +11,7 @@ import { histogramSchema, ratesSchema } from '../api/statistics-schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { findTopic, namedPartition } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { rateJson } from './to-json.ts'
+import { rateJson } from '../admin/to-json.ts'
 import { sortedTopics, visibleTopics } from './topic-list.ts'
 
 const MINUTES = { min: 1, max: 15, default: 15 }

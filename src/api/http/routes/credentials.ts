@@ -7,7 +7,7 @@ import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
-import { grantsSchema, limitsSchema } from './schemas.ts'
+import { grantsSchema, limitsSchema } from '../access/schemas.ts'
 
 const remainingSchema = z
   .object({

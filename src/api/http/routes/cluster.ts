@@ -10,7 +10,7 @@ import { INVALID_BODY, jsonResponse, textResponse, UNREACHABLE } from '../api/re
 import { RequestCaller } from '../server/caller.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
-import { brokerJson } from './to-json.ts'
+import { brokerJson } from '../admin/to-json.ts'
 
 const clusterChangeSchema = z
   .strictObject({

@@ -9,7 +9,7 @@ import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '..
 import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { topicJson } from './to-json.ts'
+import { topicJson } from '../admin/to-json.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 
 const { etagHeaders, ifMatch } = conditionalHeaders('topic')

@@ -17,7 +17,7 @@ import { RULE_GRANT } from '../../../services/access/rules.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { bounded, count, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { limitsSchema } from './schemas.ts'
+import { limitsSchema } from '../access/schemas.ts'
 
 const text = (max: number, description: string) => bounded(z.string().min(1).max(max)).describe(description)
 const RULE_GRANT_HINT =
