@@ -3768,225 +3768,6 @@ components:
         - problems
         - warnings
       description: Of all pages. Present with `sort=state`.
-    GroupInfo:
-      type: object
-      properties:
-        name:
-          type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
-          example: mailer
-        topic:
-          type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a topic.
-          example: orders
-        mode:
-          $ref: "#/components/schemas/GroupMode"
-        paused:
-          type: boolean
-          description: A paused group delivers no records. Workers can still settle the ones they have.
-        id:
-          type: string
-          description: Changes if the group is deleted and created again.
-        config:
-          $ref: "#/components/schemas/GroupConfig"
-        positions:
-          type: array
-          items:
-            $ref: "#/components/schemas/GroupPosition"
-      required:
-        - name
-        - topic
-        - mode
-        - paused
-        - id
-        - config
-        - positions
-    GroupConfig:
-      type: object
-      properties:
-        leaseMs:
-          type: integer
-          minimum: 5000
-          maximum: 43200000
-          description: How long a silent worker keeps its records or partitions.
-          format: int64
-        timeoutMs:
-          type:
-            - integer
-            - "null"
-          minimum: 100
-          maximum: 604800000
-          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
-          format: int64
-        attemptsMax:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 1000
-          description: "How often a record is tried before it is parked. null: no limit."
-          format: int64
-        retryMs:
-          type: integer
-          minimum: 0
-          maximum: 43200000
-          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
-          format: int64
-        retryMaxMs:
-          type: integer
-          minimum: 0
-          maximum: 43200000
-          description: The delay at which `retryMs` stops doubling.
-          format: int64
-        concurrencyMax:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 100000
-          description: "The most records of a queue that all workers together hold at a time. null: no limit."
-          format: int64
-        ratePerSecond:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
-          format: int64
-        order:
-          type: string
-          enum:
-            - none
-            - key
-          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
-        openMax:
-          type: integer
-          minimum: 1
-          maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-          format: int64
-        deadLetterTopic:
-          type:
-            - string
-            - "null"
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
-      required:
-        - leaseMs
-        - timeoutMs
-        - attemptsMax
-        - retryMs
-        - retryMaxMs
-        - concurrencyMax
-        - ratePerSecond
-        - order
-        - openMax
-        - deadLetterTopic
-    GroupPosition:
-      type: object
-      properties:
-        partition:
-          type: integer
-          minimum: 0
-          maximum: 99999
-          description: The partition number, starting at 0.
-          format: int64
-        nextOffset:
-          type: integer
-          minimum: 0
-          maximum: 999999999999999
-          description: The offset at which the group continues.
-          format: int64
-      required:
-        - partition
-        - nextOffset
-    GroupSpec:
-      type: object
-      properties:
-        mode:
-          $ref: "#/components/schemas/GroupMode"
-        from:
-          type: string
-          description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
-        config:
-          $ref: "#/components/schemas/GroupConfigChange"
-      additionalProperties: false
-    GroupConfigChange:
-      type: object
-      properties:
-        leaseMs:
-          type: integer
-          minimum: 5000
-          maximum: 43200000
-          description: How long a silent worker keeps its records or partitions.
-          format: int64
-        timeoutMs:
-          type:
-            - integer
-            - "null"
-          minimum: 100
-          maximum: 604800000
-          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
-          format: int64
-        attemptsMax:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 1000
-          description: "How often a record is tried before it is parked. null: no limit."
-          format: int64
-        retryMs:
-          type: integer
-          minimum: 0
-          maximum: 43200000
-          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
-          format: int64
-        retryMaxMs:
-          type: integer
-          minimum: 0
-          maximum: 43200000
-          description: The delay at which `retryMs` stops doubling.
-          format: int64
-        concurrencyMax:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 100000
-          description: "The most records of a queue that all workers together hold at a time. null: no limit."
-          format: int64
-        ratePerSecond:
-          type:
-            - integer
-            - "null"
-          minimum: 1
-          maximum: 1000000
-          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
-          format: int64
-        order:
-          type: string
-          enum:
-            - none
-            - key
-          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
-        openMax:
-          type: integer
-          minimum: 1
-          maximum: 100000
-          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-          format: int64
-        deadLetterTopic:
-          type:
-            - string
-            - "null"
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
-      additionalProperties: false
-      description: Omitted settings keep their values, or get their defaults in a new group.
     GroupStatus:
       type: object
       properties:
@@ -4124,6 +3905,88 @@ components:
         - lost
         - members
         - partitions
+    GroupConfig:
+      type: object
+      properties:
+        leaseMs:
+          type: integer
+          minimum: 5000
+          maximum: 43200000
+          description: How long a silent worker keeps its records or partitions.
+          format: int64
+        timeoutMs:
+          type:
+            - integer
+            - "null"
+          minimum: 100
+          maximum: 604800000
+          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
+          format: int64
+        attemptsMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000
+          description: "How often a record is tried before it is parked. null: no limit."
+          format: int64
+        retryMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+          format: int64
+        retryMaxMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay at which `retryMs` stops doubling.
+          format: int64
+        concurrencyMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 100000
+          description: "The most records of a queue that all workers together hold at a time. null: no limit."
+          format: int64
+        ratePerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          format: int64
+        order:
+          type: string
+          enum:
+            - none
+            - key
+          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
+        openMax:
+          type: integer
+          minimum: 1
+          maximum: 100000
+          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          format: int64
+        deadLetterTopic:
+          type:
+            - string
+            - "null"
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
+      required:
+        - leaseMs
+        - timeoutMs
+        - attemptsMax
+        - retryMs
+        - retryMaxMs
+        - concurrencyMax
+        - ratePerSecond
+        - order
+        - openMax
+        - deadLetterTopic
     GroupMember:
       type: object
       properties:
@@ -4240,15 +4103,6 @@ components:
       required:
         - attempts
       description: The record at `nextOffset` keeps failing and holds up an ordered partition.
-    GroupChange:
-      type: object
-      properties:
-        config:
-          $ref: "#/components/schemas/GroupConfigChange"
-        paused:
-          type: boolean
-          description: A paused group delivers no records. Workers can still settle the ones they have.
-      additionalProperties: false
     GroupLag:
       type: object
       properties:
@@ -4290,6 +4144,152 @@ components:
         - at
         - lag
         - members
+    GroupInfo:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+        id:
+          type: string
+          description: Changes if the group is deleted and created again.
+        config:
+          $ref: "#/components/schemas/GroupConfig"
+        positions:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupPosition"
+      required:
+        - name
+        - topic
+        - mode
+        - paused
+        - id
+        - config
+        - positions
+    GroupPosition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 999999999999999
+          description: The offset at which the group continues.
+          format: int64
+      required:
+        - partition
+        - nextOffset
+    GroupSpec:
+      type: object
+      properties:
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        from:
+          type: string
+          description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+      additionalProperties: false
+    GroupConfigChange:
+      type: object
+      properties:
+        leaseMs:
+          type: integer
+          minimum: 5000
+          maximum: 43200000
+          description: How long a silent worker keeps its records or partitions.
+          format: int64
+        timeoutMs:
+          type:
+            - integer
+            - "null"
+          minimum: 100
+          maximum: 604800000
+          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
+          format: int64
+        attemptsMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000
+          description: "How often a record is tried before it is parked. null: no limit."
+          format: int64
+        retryMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+          format: int64
+        retryMaxMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay at which `retryMs` stops doubling.
+          format: int64
+        concurrencyMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 100000
+          description: "The most records of a queue that all workers together hold at a time. null: no limit."
+          format: int64
+        ratePerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
+          format: int64
+        order:
+          type: string
+          enum:
+            - none
+            - key
+          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
+        openMax:
+          type: integer
+          minimum: 1
+          maximum: 100000
+          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          format: int64
+        deadLetterTopic:
+          type:
+            - string
+            - "null"
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
+      additionalProperties: false
+      description: Omitted settings keep their values, or get their defaults in a new group.
+    GroupChange:
+      type: object
+      properties:
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+      additionalProperties: false
     GroupSeekResult:
       type: object
       properties:
@@ -4555,52 +4555,6 @@ components:
       required:
         - action
       additionalProperties: false
-    Unparked:
-      type: object
-      properties:
-        replayed:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The number of replayed records.
-          format: int64
-        dismissed:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The number of dismissed records.
-          format: int64
-      required:
-        - replayed
-        - dismissed
-    Unpark:
-      type: object
-      properties:
-        replay:
-          type: array
-          items:
-            type: string
-            pattern: ^(\d{1,5})@(\d{1,15})$
-            description: A record, as partition@offset.
-            example: 0@17
-          maxItems: 1000
-          description: Deliver these records again, starting at attempt 1.
-        dismiss:
-          type: array
-          items:
-            type: string
-            pattern: ^(\d{1,5})@(\d{1,15})$
-            description: A record, as partition@offset.
-            example: 0@17
-          maxItems: 1000
-          description: Treat these records as done.
-        all:
-          type: string
-          enum:
-            - replay
-            - dismiss
-          description: "Instead of the lists: what to do with all parked records."
-      additionalProperties: false
     Cluster:
       type: object
       properties:
@@ -4674,6 +4628,128 @@ components:
       required:
         - name
       additionalProperties: false
+    ClusterHealth:
+      type: object
+      properties:
+        broker:
+          type: string
+          description: The responding broker.
+          example: "1"
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/BrokerHealth"
+      required:
+        - broker
+        - items
+    BrokerHealth:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        report:
+          $ref: "#/components/schemas/HealthReport"
+        failedProbes:
+          type: array
+          items:
+            $ref: "#/components/schemas/FailedProbe"
+          description: Its links that carry heartbeats, but not requests. Omitted if that is unknown.
+      required:
+        - id
+    HealthReport:
+      type: object
+      properties:
+        ready:
+          type: boolean
+          description: Whether its `/readyz` passes.
+        reason:
+          type: string
+          description: Why it is not ready.
+        controller:
+          type: string
+          description: Omitted if the broker reaches none.
+          example: "1"
+        unheard:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The members whose heartbeats do not arrive.
+        conditions:
+          type: array
+          items:
+            $ref: "#/components/schemas/HealthCondition"
+          description: Its unhealthy states, except those of peers and links.
+        fingerprints:
+          type: array
+          items:
+            type: string
+          description: Of its cluster secrets. It signs with the first.
+        encryption:
+          type: string
+          description: "How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`."
+        certificates:
+          type: array
+          items:
+            $ref: "#/components/schemas/HealthCertificate"
+          description: Of its ports that have TLS.
+      required:
+        - ready
+        - unheard
+        - conditions
+        - fingerprints
+        - encryption
+        - certificates
+    HealthCondition:
+      type: object
+      properties:
+        name:
+          type: string
+          description: Such as `disk-slow`. The manual’s page on monitoring lists the names.
+        message:
+          type: string
+          description: What the broker has found.
+        lastedMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: For how long it has lasted.
+          format: int64
+      required:
+        - name
+        - message
+        - lastedMs
+    HealthCertificate:
+      type: object
+      properties:
+        listener:
+          type: string
+          description: "`public` or `internal`."
+        expiresInSeconds:
+          type: number
+          description: Negative after it has expired.
+      required:
+        - listener
+        - expiresInSeconds
+    FailedProbe:
+      type: object
+      properties:
+        peer:
+          type: string
+          description: The broker to which the requests were sent.
+          example: "1"
+        outcome:
+          type: string
+          enum:
+            - no-response
+            - drops-large
+          description: "`drops-large`: a small request passed, and one of 16 KiB did not."
+      required:
+        - peer
+        - outcome
     BrokerList:
       type: object
       properties:
@@ -4838,22 +4914,6 @@ components:
         - count
         - p50Ms
         - p99Ms
-    Health:
-      type: object
-      properties:
-        status:
-          type: string
-          enum:
-            - ok
-            - unavailable
-        reason:
-          type: string
-          description: Why the broker is unavailable.
-        clockWarning:
-          type: string
-          description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
-      required:
-        - status
     StopCheck:
       type: object
       properties:
@@ -4945,128 +5005,22 @@ components:
         - partition
         - impact
         - replicaCount
-    ClusterHealth:
+    Health:
       type: object
       properties:
-        broker:
-          type: string
-          description: The responding broker.
-          example: "1"
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/BrokerHealth"
-      required:
-        - broker
-        - items
-    BrokerHealth:
-      type: object
-      properties:
-        id:
-          type: string
-          description: The broker’s id.
-          example: "1"
-        report:
-          $ref: "#/components/schemas/HealthReport"
-        failedProbes:
-          type: array
-          items:
-            $ref: "#/components/schemas/FailedProbe"
-          description: Its links that carry heartbeats, but not requests. Omitted if that is unknown.
-      required:
-        - id
-    HealthReport:
-      type: object
-      properties:
-        ready:
-          type: boolean
-          description: Whether its `/readyz` passes.
-        reason:
-          type: string
-          description: Why it is not ready.
-        controller:
-          type: string
-          description: Omitted if the broker reaches none.
-          example: "1"
-        unheard:
-          type: array
-          items:
-            type: string
-            description: A broker.
-            example: "1"
-          description: The members whose heartbeats do not arrive.
-        conditions:
-          type: array
-          items:
-            $ref: "#/components/schemas/HealthCondition"
-          description: Its unhealthy states, except those of peers and links.
-        fingerprints:
-          type: array
-          items:
-            type: string
-          description: Of its cluster secrets. It signs with the first.
-        encryption:
-          type: string
-          description: "How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`."
-        certificates:
-          type: array
-          items:
-            $ref: "#/components/schemas/HealthCertificate"
-          description: Of its ports that have TLS.
-      required:
-        - ready
-        - unheard
-        - conditions
-        - fingerprints
-        - encryption
-        - certificates
-    HealthCondition:
-      type: object
-      properties:
-        name:
-          type: string
-          description: Such as `disk-slow`. The manual’s page on monitoring lists the names.
-        message:
-          type: string
-          description: What the broker has found.
-        lastedMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: For how long it has lasted.
-          format: int64
-      required:
-        - name
-        - message
-        - lastedMs
-    HealthCertificate:
-      type: object
-      properties:
-        listener:
-          type: string
-          description: "`public` or `internal`."
-        expiresInSeconds:
-          type: number
-          description: Negative after it has expired.
-      required:
-        - listener
-        - expiresInSeconds
-    FailedProbe:
-      type: object
-      properties:
-        peer:
-          type: string
-          description: The broker to which the requests were sent.
-          example: "1"
-        outcome:
+        status:
           type: string
           enum:
-            - no-response
-            - drops-large
-          description: "`drops-large`: a small request passed, and one of 16 KiB did not."
+            - ok
+            - unavailable
+        reason:
+          type: string
+          description: Why the broker is unavailable.
+        clockWarning:
+          type: string
+          description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
       required:
-        - peer
-        - outcome
+        - status
     Rates:
       type: object
       properties:
@@ -7752,6 +7706,7 @@ paths:
         - $ref: "#/components/parameters/partition-path"
         - schema:
             type: integer
+            format: int64
             minimum: 1
             maximum: 999999999999999
             description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
@@ -8226,6 +8181,35 @@ paths:
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}:
+    get:
+      operationId: getGroup
+      tags:
+        - groups
+      summary: Show a consumer group with its lag, members and partitions
+      description: "`verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+      responses:
+        "200":
+          description: The group.
+          headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupStatus"
+        default:
+          $ref: "#/components/responses/Problem"
     put:
       operationId: createGroup
       tags:
@@ -8288,35 +8272,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupInfo"
-        default:
-          $ref: "#/components/responses/Problem"
-    get:
-      operationId: getGroup
-      tags:
-        - groups
-      summary: Show a consumer group with its lag, members and partitions
-      description: "`verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`."
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      responses:
-        "200":
-          description: The group.
-          headers:
-            ETag:
-              $ref: "#/components/headers/ETag"
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupStatus"
         default:
           $ref: "#/components/responses/Problem"
     patch:
@@ -8389,6 +8344,33 @@ paths:
           description: Deleted.
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/groups/{group}/lag:
+    get:
+      operationId: getGroupLag
+      tags:
+        - groups
+      summary: Show the lag of a consumer group over the last 15 minutes
+      description: The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+      responses:
+        "200":
+          description: The samples.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupLag"
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/members/{member}:
     delete:
       operationId: removeGroupMember
@@ -8420,33 +8402,6 @@ paths:
       responses:
         "204":
           description: Removed.
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/topics/{topic}/groups/{group}/lag:
-    get:
-      operationId: getGroupLag
-      tags:
-        - groups
-      summary: Show the lag of a consumer group over the last 15 minutes
-      description: The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      responses:
-        "200":
-          description: The samples.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/GroupLag"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/seek:
@@ -8615,46 +8570,6 @@ paths:
                 $ref: "#/components/schemas/UnfinishedRecordList"
         default:
           $ref: "#/components/responses/Problem"
-    post:
-      operationId: unparkRecords
-      tags:
-        - groups
-      summary: Replay or dismiss parked records
-      description: Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-      x-problems:
-        - topic-not-found
-        - topic-deleted
-        - group-not-found
-        - not-enough-in-sync
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - batch-too-large
-        - unsupported-media-type
-      parameters:
-        - $ref: "#/components/parameters/topic-path"
-        - $ref: "#/components/parameters/group-path"
-      requestBody:
-        required: true
-        content:
-          application/json:
-            example:
-              replay:
-                - 0@17
-            schema:
-              $ref: "#/components/schemas/Unpark"
-      responses:
-        "200":
-          description: Done.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Unparked"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/errors:
     get:
       operationId: listGroupErrors
@@ -8730,6 +8645,74 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Cluster"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/cluster/health:
+    get:
+      operationId: getClusterHealth
+      tags:
+        - cluster
+      summary: Show what each broker knows about its health
+      description: Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+      responses:
+        "200":
+          description: One entry per member.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ClusterHealth"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/cluster/events:
+    get:
+      operationId: followCluster
+      tags:
+        - cluster
+      summary: Follow what happens in the cluster, as server-sent events
+      description: Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+      x-problems:
+        - no-leader
+      parameters:
+        - schema:
+            type: string
+            maxLength: 1024
+            description: The last id received, to continue after it.
+          required: false
+          description: The last id received, to continue after it.
+          name: after
+          in: query
+        - $ref: "#/components/parameters/ticket-query"
+        - schema:
+            type: string
+            description: The last id received. Overrides `after`.
+          required: false
+          description: The last id received. Overrides `after`.
+          name: last-event-id
+          in: header
+      responses:
+        "200":
+          description: The events.
+          content:
+            text/event-stream:
+              schema:
+                type: string
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/cluster/upgrade:
+    post:
+      operationId: finishUpgrade
+      tags:
+        - cluster
+      summary: Finish an upgrade
+      description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
+      x-problems:
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      responses:
+        "204":
+          description: The cluster uses that level.
         default:
           $ref: "#/components/responses/Problem"
   /v1/brokers:
@@ -8809,6 +8792,95 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/brokers/{broker}/stop-check:
+    get:
+      operationId: checkBrokerStop
+      tags:
+        - cluster
+      summary: Check whether writes would continue without a broker
+      description: "Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`."
+      x-problems:
+        - not-found
+      parameters:
+        - $ref: "#/components/parameters/broker-path"
+      responses:
+        "200":
+          description: The result.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/StopCheck"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/brokers/{broker}/kill:
+    post:
+      operationId: killBroker
+      tags:
+        - cluster
+      summary: Kill a broker of a development cluster
+      description: Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+      x-problems:
+        - not-found
+      parameters:
+        - $ref: "#/components/parameters/broker-path"
+      responses:
+        "202":
+          description: The broker is about to be killed.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/brokers/{broker}/drain:
+    post:
+      operationId: drainBroker
+      tags:
+        - operations
+      summary: Move all replicas off a broker
+      description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
+      x-problems:
+        - not-found
+        - reassignment-in-progress
+        - would-lose-quorum
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/broker-path"
+      responses:
+        "202":
+          description: The operation has started. `Location` shows its progress.
+          headers:
+            Location:
+              schema:
+                type: string
+                description: The URL of the operation.
+                example: /v1/operations/op7
+              required: true
+              description: The URL of the operation.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Operation"
+        default:
+          $ref: "#/components/responses/Problem"
+    delete:
+      operationId: undrainBroker
+      tags:
+        - operations
+      summary: Return a drained broker to service
+      description: Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
+      x-problems:
+        - not-found
+        - reassignment-in-progress
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/broker-path"
+      responses:
+        "204":
+          description: The broker can hold replicas again.
         default:
           $ref: "#/components/responses/Problem"
   /livez:
@@ -8943,42 +9015,6 @@ paths:
                 type: string
         default:
           $ref: "#/components/responses/Problem"
-  /v1/brokers/{broker}/stop-check:
-    get:
-      operationId: checkBrokerStop
-      tags:
-        - cluster
-      summary: Check whether writes would continue without a broker
-      description: "Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`."
-      x-problems:
-        - not-found
-      parameters:
-        - $ref: "#/components/parameters/broker-path"
-      responses:
-        "200":
-          description: The result.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/StopCheck"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/cluster/health:
-    get:
-      operationId: getClusterHealth
-      tags:
-        - cluster
-      summary: Show what each broker knows about its health
-      description: Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-      responses:
-        "200":
-          description: One entry per member.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/ClusterHealth"
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/rates:
     get:
       operationId: getRates
@@ -9092,57 +9128,6 @@ paths:
                 $ref: "#/components/schemas/Histogram"
         default:
           $ref: "#/components/responses/Problem"
-  /v1/cluster/events:
-    get:
-      operationId: followCluster
-      tags:
-        - cluster
-      summary: Follow what happens in the cluster, as server-sent events
-      description: Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-      x-problems:
-        - no-leader
-      parameters:
-        - schema:
-            type: string
-            maxLength: 1024
-            description: The last id received, to continue after it.
-          required: false
-          description: The last id received, to continue after it.
-          name: after
-          in: query
-        - $ref: "#/components/parameters/ticket-query"
-        - schema:
-            type: string
-            description: The last id received. Overrides `after`.
-          required: false
-          description: The last id received. Overrides `after`.
-          name: last-event-id
-          in: header
-      responses:
-        "200":
-          description: The events.
-          content:
-            text/event-stream:
-              schema:
-                type: string
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/brokers/{broker}/kill:
-    post:
-      operationId: killBroker
-      tags:
-        - cluster
-      summary: Kill a broker of a development cluster
-      description: Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-      x-problems:
-        - not-found
-      parameters:
-        - $ref: "#/components/parameters/broker-path"
-      responses:
-        "202":
-          description: The broker is about to be killed.
-        default:
-          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/replicas:
     put:
       operationId: moveReplicas
@@ -9193,76 +9178,6 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/brokers/{broker}/drain:
-    post:
-      operationId: drainBroker
-      tags:
-        - operations
-      summary: Move all replicas off a broker
-      description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
-      x-problems:
-        - not-found
-        - reassignment-in-progress
-        - would-lose-quorum
-        - not-enough-brokers
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/broker-path"
-      responses:
-        "202":
-          description: The operation has started. `Location` shows its progress.
-          headers:
-            Location:
-              schema:
-                type: string
-                description: The URL of the operation.
-                example: /v1/operations/op7
-              required: true
-              description: The URL of the operation.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Operation"
-        default:
-          $ref: "#/components/responses/Problem"
-    delete:
-      operationId: undrainBroker
-      tags:
-        - operations
-      summary: Return a drained broker to service
-      description: Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
-      x-problems:
-        - not-found
-        - reassignment-in-progress
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-      parameters:
-        - $ref: "#/components/parameters/broker-path"
-      responses:
-        "204":
-          description: The broker can hold replicas again.
-        default:
-          $ref: "#/components/responses/Problem"
-  /v1/cluster/upgrade:
-    post:
-      operationId: finishUpgrade
-      tags:
-        - cluster
-      summary: Finish an upgrade
-      description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
-      x-problems:
-        - upgrade-unfinished
-        - no-leader
-        - no-quorum
-        - outcome-unknown
-      responses:
-        "204":
-          description: The cluster uses that level.
         default:
           $ref: "#/components/responses/Problem"
   /v1/operations:

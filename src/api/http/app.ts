@@ -1,6 +1,7 @@
 import { getRequestListener } from '@hono/node-server'
 import { z } from '@hono/zod-openapi'
 import { Hono, type Handler, type MiddlewareHandler } from 'hono'
+import { RegExpRouter } from 'hono/router/reg-exp-router'
 
 import { SynodError } from '../../base/errors.ts'
 import { invariant } from '../../base/invariant.ts'
@@ -24,8 +25,12 @@ export function createApp(
   endpoints: readonly Endpoint[],
   parts: { readonly gate: Gate; readonly bodies: BodyReader },
 ): App {
-  // Hono would decode the path. `/%761/…` would then reach the API, unseen by the checks of origins, which look for `/v1/`.
-  const app = new Hono<Env>({ getPath: (_, options) => options!.env!.path })
+  const app = new Hono<Env>({
+    // It rejects a parameter next to a fixed name. Hono would then fall back to a router that makes a page read 4% slower.
+    router: new RegExpRouter(),
+    // Hono would decode the path. `/%761/…` would then reach the API, unseen by the checks of origins, which look for `/v1/`.
+    getPath: (_, options) => options!.env!.path,
+  })
   const methodsByPath = new Map<string, string[]>()
   for (const endpoint of endpoints) {
     const { route } = endpoint
@@ -50,12 +55,9 @@ export function createApp(
 function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const { route } = endpoint
   const paramNames = Array.from(route.path.matchAll(/\{(\w+)\}/g), ([, name]) => name!)
-  const caller: MiddlewareHandler<Env> = async (c, next) => {
-    await steps.admit(
-      c.env,
-      paramNames.map((name) => c.req.param(name) ?? ''),
-    )
-    await next()
+  const caller: MiddlewareHandler<Env> = ({ req, env }, next) => {
+    const params = paramNames.map((name) => req.param(name) ?? '')
+    return steps.admit(env, params)?.then(next) ?? next()
   }
   const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
   const common = [caller, input, ...(isChange(route) ? [audit(route)] : [])]
@@ -102,10 +104,12 @@ function validation({ request: { params, query, headers, body } = {} }: Route): 
 }
 
 /** Hono drops the body of a response to HEAD before the adapter can measure it. */
-const headLength: MiddlewareHandler<Env> = async (c, next) => {
-  await next()
-  if (c.req.method === 'HEAD' && c.res.body !== null)
-    c.res.headers.set('Content-Length', String((await c.res.clone().arrayBuffer()).byteLength))
+const headLength: MiddlewareHandler<Env> = (c, next) => {
+  if (c.req.method !== 'HEAD') return next()
+  return next().then(async () => {
+    if (c.res.body !== null)
+      c.res.headers.set('Content-Length', String((await c.res.clone().arrayBuffer()).byteLength))
+  })
 }
 
 /** Responds to OPTIONS, and rejects any other method that a path does not have. */
@@ -131,11 +135,14 @@ export function serve(app: App, exchange: OpenExchange): Promise<void> {
   checkTarget(path, search)
   setCommonHeaders(outgoing, exchange)
   return new Promise((resolve, reject) => {
-    // The adapter rejects valid Host headers that are not in canonical form, unless the target is absolute.
-    const { url } = incoming
-    incoming.url = `http://broker/${path.slice(1)}`
+    // The adapter builds a URL, which the app does not use. It would reject a valid Host that is not in canonical form.
+    const { url, headers } = incoming
+    const { host } = headers
+    incoming.url = '/'
+    headers.host = 'broker'
     const fetch = (request: Request) => {
       incoming.url = url
+      headers.host = host
       return app.fetch(request, exchange)
     }
     // The broker can be embedded, so it must not replace the global Request and Response.

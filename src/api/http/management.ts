@@ -1,14 +1,17 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Server } from 'node:http'
+import { getRequestListener, type HttpBindings } from '@hono/node-server'
+import { Hono, type Context } from 'hono'
+
 import type { Pool } from '../../base/pools/pool.ts'
 import { createSingleRequestServer } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
 import type { Health } from '../../base/status.ts'
-import { isProbePath, probeResponse } from './routes/probes.ts'
+import { PROBE_PATHS, probeResponse } from './routes/probes.ts'
 import type { GatewayOptions } from './options.ts'
 import { mayBeRebound } from './server/cors.ts'
 
 export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log'> {
-  health(): Health
+  readonly health: () => Health
 }
 
 /** Few, so that this port cannot use up the file descriptors of the store. */
@@ -18,23 +21,25 @@ const NO_NAMES = { allowed: [], publicUrl: undefined }
 
 /** The probes and /metrics on a port of their own, in plain HTTP and without a key, for kubelet and Prometheus. */
 export class ManagementServer {
-  readonly #options: ManagementOptions
   readonly #server: Server
   readonly #listener: Listener
 
   constructor(options: ManagementOptions) {
-    this.#options = options
     const timeouts = {
       headersTimeout: TIMEOUT_MS,
       requestTimeout: TIMEOUT_MS,
       connectionsCheckingInterval: 1_000,
     }
-    this.#server = createSingleRequestServer(timeouts, (request, response) => {
-      this.#respond(request, response).catch((error: unknown) => {
-        options.log.error({ error }, 'A request on the management port failed.')
-        response.destroy()
-      })
+    // The broker can be embedded, so it must not replace the global Request and Response.
+    const listener = getRequestListener(managementApp(options).fetch, {
+      overrideGlobalObjects: false,
+      // For probes in HTTP/1.0, which have no Host header.
+      hostname: 'localhost',
     })
+    this.#server = createSingleRequestServer(
+      timeouts,
+      (request, response) => void listener(request, response),
+    )
     this.#listener = new Listener({
       name: 'management',
       http: this.#server,
@@ -59,41 +64,39 @@ export class ManagementServer {
     this.#server.closeAllConnections()
     return closed
   }
+}
 
-  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { method, url = '' } = request
-    const send = (status: number, type: string, body: string): void =>
-      void response
-        .writeHead(status, {
-          'Content-Type': type,
-          'Cache-Control': 'no-store',
-          'X-Content-Type-Options': 'nosniff',
-          'Cross-Origin-Resource-Policy': 'same-origin',
-        })
-        .end(body)
-    const reject = (status: number, title: string, detail: string, hint: string): void =>
-      send(status, 'application/problem+json', JSON.stringify({ status, title, detail, hint }))
+function managementApp({ health, metrics, log }: ManagementOptions) {
+  const app = new Hono<{ Bindings: HttpBindings }>()
+  app.use(async (c, next) => {
+    c.header('Cache-Control', 'no-store')
+    c.header('X-Content-Type-Options', 'nosniff')
+    c.header('Cross-Origin-Resource-Policy', 'same-origin')
     // A web page whose host name resolves to this broker could otherwise read the names of all topics.
-    if (mayBeRebound(request, () => NO_NAMES))
-      return reject(
-        403,
-        'Forbidden',
-        'The management port does not know this host name.',
-        'Use its IP address.',
-      )
-    const [path = ''] = url.split('?', 1)
-    const isRead = method === 'GET' || method === 'HEAD'
-    if (isRead && path === '/metrics')
-      return send(200, 'text/plain; charset=UTF-8', await this.#options.metrics())
-    if (isRead && isProbePath(path)) {
+    if (!mayBeRebound(c.env.incoming, () => NO_NAMES)) return next()
+    return reject(c, 403, 'The management port does not know this host name.', 'Use its IP address.')
+  })
+  app.get('/metrics', async (c) => c.text(await metrics()))
+  for (const path of PROBE_PATHS)
+    app.get(path, (c) => {
       // The broker reports that it is not ready before it closes any port.
-      const { status, body } = probeResponse(path, this.#options.health(), {
-        isClosing: false,
-        isShown: true,
-      })
-      return send(status, 'application/json', JSON.stringify(body))
-    }
-    const detail = 'The management port serves only GET /livez, /readyz, /writez, /startupz and /metrics.'
-    reject(404, 'Not found', detail, 'The API is on the public port.')
-  }
+      const { status, body } = probeResponse(path, health(), { isClosing: false, isShown: true })
+      return c.json(body, status)
+    })
+  app.notFound((c) => {
+    const detail = `The management port serves only GET ${PROBE_PATHS.join(', ')} and /metrics.`
+    return reject(c, 404, detail, 'The API is on the public port.')
+  })
+  app.onError((error, c) => {
+    log.error({ error }, 'A request on the management port failed.')
+    return reject(c, 500, 'The broker failed to process this request.', 'See the broker’s log.')
+  })
+  return app
+}
+
+const TITLES = { 403: 'Forbidden', 404: 'Not found', 500: 'Internal error' }
+
+function reject(c: Context, status: keyof typeof TITLES, detail: string, hint: string): Response {
+  const problem = { status, title: TITLES[status], detail, hint }
+  return c.json(problem, status, { 'Content-Type': 'application/problem+json' })
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { get, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
-import type { Served } from '../../../src/api/http/console/served.ts'
+import type { Served } from '../../../src/api/http/docs/served.ts'
 import { openPorts } from './support/test-ports.ts'
 import { openGateway } from './support/open-gateway.ts'
 

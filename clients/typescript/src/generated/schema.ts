@@ -472,26 +472,6 @@ export interface paths {
         patch: operations["alterGroup"];
         trace?: never;
     };
-    "/v1/topics/{topic}/groups/{group}/members/{member}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        post?: never;
-        /**
-         * Remove a member from an ordered group
-         * @description Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
-         */
-        delete: operations["removeGroupMember"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/topics/{topic}/groups/{group}/lag": {
         parameters: {
             query?: never;
@@ -507,6 +487,26 @@ export interface paths {
         put?: never;
         post?: never;
         delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/members/{member}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove a member from an ordered group
+         * @description Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
+         */
+        delete: operations["removeGroupMember"];
         options?: never;
         head?: never;
         patch?: never;
@@ -569,11 +569,7 @@ export interface paths {
          */
         get: operations["listParkedRecords"];
         put?: never;
-        /**
-         * Replay or dismiss parked records
-         * @description Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
-         */
-        post: operations["unparkRecords"];
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -624,6 +620,66 @@ export interface paths {
         patch: operations["alterCluster"];
         trace?: never;
     };
+    "/v1/cluster/health": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show what each broker knows about its health
+         * @description Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+         */
+        get: operations["getClusterHealth"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/events": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Follow what happens in the cluster, as server-sent events
+         * @description Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+         */
+        get: operations["followCluster"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/upgrade": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Finish an upgrade
+         * @description Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
+         */
+        post: operations["finishUpgrade"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/brokers": {
         parameters: {
             query?: never;
@@ -663,6 +719,70 @@ export interface paths {
          * @description Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
          */
         delete: operations["removeBroker"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/brokers/{broker}/stop-check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether writes would continue without a broker
+         * @description Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+         */
+        get: operations["checkBrokerStop"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/brokers/{broker}/kill": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Kill a broker of a development cluster
+         * @description Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+         */
+        post: operations["killBroker"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/brokers/{broker}/drain": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Move all replicas off a broker
+         * @description The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
+         */
+        post: operations["drainBroker"];
+        /**
+         * Return a drained broker to service
+         * @description Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
+         */
+        delete: operations["undrainBroker"];
         options?: never;
         head?: never;
         patch?: never;
@@ -768,46 +888,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/brokers/{broker}/stop-check": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Check whether writes would continue without a broker
-         * @description Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
-         */
-        get: operations["checkBrokerStop"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/cluster/health": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show what each broker knows about its health
-         * @description Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
-         */
-        get: operations["getClusterHealth"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/rates": {
         parameters: {
             query?: never;
@@ -848,46 +928,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/cluster/events": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Follow what happens in the cluster, as server-sent events
-         * @description Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
-         */
-        get: operations["followCluster"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/brokers/{broker}/kill": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Kill a broker of a development cluster
-         * @description Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
-         */
-        post: operations["killBroker"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/topics/{topic}/partitions/{partition}/replicas": {
         parameters: {
             query?: never;
@@ -902,50 +942,6 @@ export interface paths {
          */
         put: operations["moveReplicas"];
         post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/brokers/{broker}/drain": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Move all replicas off a broker
-         * @description The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
-         */
-        post: operations["drainBroker"];
-        /**
-         * Return a drained broker to service
-         * @description Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
-         */
-        delete: operations["undrainBroker"];
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/cluster/upgrade": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /**
-         * Finish an upgrade
-         * @description Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
-         */
-        post: operations["finishUpgrade"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3605,142 +3601,6 @@ export interface components {
              */
             warnings: number;
         };
-        GroupInfo: {
-            /**
-             * @description The name of a consumer group.
-             * @example mailer
-             */
-            name: string;
-            /**
-             * @description The name of a topic.
-             * @example orders
-             */
-            topic: string;
-            mode: components["schemas"]["GroupMode"];
-            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
-            paused: boolean;
-            /** @description Changes if the group is deleted and created again. */
-            id: string;
-            config: components["schemas"]["GroupConfig"];
-            positions: components["schemas"]["GroupPosition"][];
-        };
-        GroupConfig: {
-            /**
-             * Format: int64
-             * @description How long a silent worker keeps its records or partitions.
-             */
-            leaseMs: number;
-            /**
-             * Format: int64
-             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
-             */
-            timeoutMs: number | null;
-            /**
-             * Format: int64
-             * @description How often a record is tried before it is parked. null: no limit.
-             */
-            attemptsMax: number | null;
-            /**
-             * Format: int64
-             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
-             */
-            retryMs: number;
-            /**
-             * Format: int64
-             * @description The delay at which `retryMs` stops doubling.
-             */
-            retryMaxMs: number;
-            /**
-             * Format: int64
-             * @description The most records of a queue that all workers together hold at a time. null: no limit.
-             */
-            concurrencyMax: number | null;
-            /**
-             * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
-             */
-            ratePerSecond: number | null;
-            /**
-             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
-             * @enum {string}
-             */
-            order: "none" | "key";
-            /**
-             * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-             */
-            openMax: number;
-            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
-            deadLetterTopic: string | null;
-        };
-        GroupPosition: {
-            /**
-             * Format: int64
-             * @description The partition number, starting at 0.
-             */
-            partition: number;
-            /**
-             * Format: int64
-             * @description The offset at which the group continues.
-             */
-            nextOffset: number;
-        };
-        GroupSpec: {
-            mode?: components["schemas"]["GroupMode"];
-            /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
-            from?: string;
-            config?: components["schemas"]["GroupConfigChange"];
-        };
-        /** @description Omitted settings keep their values, or get their defaults in a new group. */
-        GroupConfigChange: {
-            /**
-             * Format: int64
-             * @description How long a silent worker keeps its records or partitions.
-             */
-            leaseMs?: number;
-            /**
-             * Format: int64
-             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
-             */
-            timeoutMs?: number | null;
-            /**
-             * Format: int64
-             * @description How often a record is tried before it is parked. null: no limit.
-             */
-            attemptsMax?: number | null;
-            /**
-             * Format: int64
-             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
-             */
-            retryMs?: number;
-            /**
-             * Format: int64
-             * @description The delay at which `retryMs` stops doubling.
-             */
-            retryMaxMs?: number;
-            /**
-             * Format: int64
-             * @description The most records of a queue that all workers together hold at a time. null: no limit.
-             */
-            concurrencyMax?: number | null;
-            /**
-             * Format: int64
-             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
-             */
-            ratePerSecond?: number | null;
-            /**
-             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
-             * @enum {string}
-             */
-            order?: "none" | "key";
-            /**
-             * Format: int64
-             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
-             */
-            openMax?: number;
-            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
-            deadLetterTopic?: string | null;
-        };
         GroupStatus: {
             /**
              * @description The name of a consumer group.
@@ -3830,6 +3690,55 @@ export interface components {
             members: components["schemas"]["GroupMember"][];
             partitions: components["schemas"]["GroupPartition"][];
         };
+        GroupConfig: {
+            /**
+             * Format: int64
+             * @description How long a silent worker keeps its records or partitions.
+             */
+            leaseMs: number;
+            /**
+             * Format: int64
+             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+             */
+            timeoutMs: number | null;
+            /**
+             * Format: int64
+             * @description How often a record is tried before it is parked. null: no limit.
+             */
+            attemptsMax: number | null;
+            /**
+             * Format: int64
+             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+             */
+            retryMs: number;
+            /**
+             * Format: int64
+             * @description The delay at which `retryMs` stops doubling.
+             */
+            retryMaxMs: number;
+            /**
+             * Format: int64
+             * @description The most records of a queue that all workers together hold at a time. null: no limit.
+             */
+            concurrencyMax: number | null;
+            /**
+             * Format: int64
+             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             */
+            ratePerSecond: number | null;
+            /**
+             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
+             * @enum {string}
+             */
+            order: "none" | "key";
+            /**
+             * Format: int64
+             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             */
+            openMax: number;
+            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
+            deadLetterTopic: string | null;
+        };
         GroupMember: {
             /**
              * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
@@ -3910,11 +3819,6 @@ export interface components {
             /** @description Why the last attempt failed. */
             reason?: string;
         };
-        GroupChange: {
-            config?: components["schemas"]["GroupConfigChange"];
-            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
-            paused?: boolean;
-        };
         GroupLag: {
             /**
              * Format: int64
@@ -3941,6 +3845,98 @@ export interface components {
              * @description The members of an ordered group.
              */
             members: number;
+        };
+        GroupInfo: {
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            name: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            mode: components["schemas"]["GroupMode"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused: boolean;
+            /** @description Changes if the group is deleted and created again. */
+            id: string;
+            config: components["schemas"]["GroupConfig"];
+            positions: components["schemas"]["GroupPosition"][];
+        };
+        GroupPosition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The offset at which the group continues.
+             */
+            nextOffset: number;
+        };
+        GroupSpec: {
+            mode?: components["schemas"]["GroupMode"];
+            /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
+            from?: string;
+            config?: components["schemas"]["GroupConfigChange"];
+        };
+        /** @description Omitted settings keep their values, or get their defaults in a new group. */
+        GroupConfigChange: {
+            /**
+             * Format: int64
+             * @description How long a silent worker keeps its records or partitions.
+             */
+            leaseMs?: number;
+            /**
+             * Format: int64
+             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+             */
+            timeoutMs?: number | null;
+            /**
+             * Format: int64
+             * @description How often a record is tried before it is parked. null: no limit.
+             */
+            attemptsMax?: number | null;
+            /**
+             * Format: int64
+             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+             */
+            retryMs?: number;
+            /**
+             * Format: int64
+             * @description The delay at which `retryMs` stops doubling.
+             */
+            retryMaxMs?: number;
+            /**
+             * Format: int64
+             * @description The most records of a queue that all workers together hold at a time. null: no limit.
+             */
+            concurrencyMax?: number | null;
+            /**
+             * Format: int64
+             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             */
+            ratePerSecond?: number | null;
+            /**
+             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
+             * @enum {string}
+             */
+            order?: "none" | "key";
+            /**
+             * Format: int64
+             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             */
+            openMax?: number;
+            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
+            deadLetterTopic?: string | null;
+        };
+        GroupChange: {
+            config?: components["schemas"]["GroupConfigChange"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused?: boolean;
         };
         GroupSeekResult: {
             positions: components["schemas"]["GroupSeekPosition"][];
@@ -4113,29 +4109,6 @@ export interface components {
             /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
             error?: string;
         };
-        Unparked: {
-            /**
-             * Format: int64
-             * @description The number of replayed records.
-             */
-            replayed: number;
-            /**
-             * Format: int64
-             * @description The number of dismissed records.
-             */
-            dismissed: number;
-        };
-        Unpark: {
-            /** @description Deliver these records again, starting at attempt 1. */
-            replay?: string[];
-            /** @description Treat these records as done. */
-            dismiss?: string[];
-            /**
-             * @description Instead of the lists: what to do with all parked records.
-             * @enum {string}
-             */
-            all?: "replay" | "dismiss";
-        };
         Cluster: {
             /** @description The cluster’s id. */
             id: string;
@@ -4182,6 +4155,74 @@ export interface components {
         ClusterChange: {
             /** @description The new name. */
             name: string;
+        };
+        ClusterHealth: {
+            /**
+             * @description The responding broker.
+             * @example 1
+             */
+            broker: string;
+            items: components["schemas"]["BrokerHealth"][];
+        };
+        BrokerHealth: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            report?: components["schemas"]["HealthReport"];
+            /** @description Its links that carry heartbeats, but not requests. Omitted if that is unknown. */
+            failedProbes?: components["schemas"]["FailedProbe"][];
+        };
+        HealthReport: {
+            /** @description Whether its `/readyz` passes. */
+            ready: boolean;
+            /** @description Why it is not ready. */
+            reason?: string;
+            /**
+             * @description Omitted if the broker reaches none.
+             * @example 1
+             */
+            controller?: string;
+            /** @description The members whose heartbeats do not arrive. */
+            unheard: string[];
+            /** @description Its unhealthy states, except those of peers and links. */
+            conditions: components["schemas"]["HealthCondition"][];
+            /** @description Of its cluster secrets. It signs with the first. */
+            fingerprints: string[];
+            /** @description How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`. */
+            encryption: string;
+            /** @description Of its ports that have TLS. */
+            certificates: components["schemas"]["HealthCertificate"][];
+        };
+        HealthCondition: {
+            /** @description Such as `disk-slow`. The manual’s page on monitoring lists the names. */
+            name: string;
+            /** @description What the broker has found. */
+            message: string;
+            /**
+             * Format: int64
+             * @description For how long it has lasted.
+             */
+            lastedMs: number;
+        };
+        HealthCertificate: {
+            /** @description `public` or `internal`. */
+            listener: string;
+            /** @description Negative after it has expired. */
+            expiresInSeconds: number;
+        };
+        FailedProbe: {
+            /**
+             * @description The broker to which the requests were sent.
+             * @example 1
+             */
+            peer: string;
+            /**
+             * @description `drops-large`: a small request passed, and one of 16 KiB did not.
+             * @enum {string}
+             */
+            outcome: "no-response" | "drops-large";
         };
         BrokerList: {
             items: components["schemas"]["Broker"][];
@@ -4296,14 +4337,6 @@ export interface components {
              */
             p99Ms: number;
         };
-        Health: {
-            /** @enum {string} */
-            status: "ok" | "unavailable";
-            /** @description Why the broker is unavailable. */
-            reason?: string;
-            /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
-            clockWarning?: string;
-        };
         StopCheck: {
             /** @description `true` if no impact is `stops` or `unknown`. */
             safe: boolean;
@@ -4358,73 +4391,13 @@ export interface components {
              */
             replicaCount: number;
         };
-        ClusterHealth: {
-            /**
-             * @description The responding broker.
-             * @example 1
-             */
-            broker: string;
-            items: components["schemas"]["BrokerHealth"][];
-        };
-        BrokerHealth: {
-            /**
-             * @description The broker’s id.
-             * @example 1
-             */
-            id: string;
-            report?: components["schemas"]["HealthReport"];
-            /** @description Its links that carry heartbeats, but not requests. Omitted if that is unknown. */
-            failedProbes?: components["schemas"]["FailedProbe"][];
-        };
-        HealthReport: {
-            /** @description Whether its `/readyz` passes. */
-            ready: boolean;
-            /** @description Why it is not ready. */
+        Health: {
+            /** @enum {string} */
+            status: "ok" | "unavailable";
+            /** @description Why the broker is unavailable. */
             reason?: string;
-            /**
-             * @description Omitted if the broker reaches none.
-             * @example 1
-             */
-            controller?: string;
-            /** @description The members whose heartbeats do not arrive. */
-            unheard: string[];
-            /** @description Its unhealthy states, except those of peers and links. */
-            conditions: components["schemas"]["HealthCondition"][];
-            /** @description Of its cluster secrets. It signs with the first. */
-            fingerprints: string[];
-            /** @description How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`. */
-            encryption: string;
-            /** @description Of its ports that have TLS. */
-            certificates: components["schemas"]["HealthCertificate"][];
-        };
-        HealthCondition: {
-            /** @description Such as `disk-slow`. The manual’s page on monitoring lists the names. */
-            name: string;
-            /** @description What the broker has found. */
-            message: string;
-            /**
-             * Format: int64
-             * @description For how long it has lasted.
-             */
-            lastedMs: number;
-        };
-        HealthCertificate: {
-            /** @description `public` or `internal`. */
-            listener: string;
-            /** @description Negative after it has expired. */
-            expiresInSeconds: number;
-        };
-        FailedProbe: {
-            /**
-             * @description The broker to which the requests were sent.
-             * @example 1
-             */
-            peer: string;
-            /**
-             * @description `drops-large`: a small request passed, and one of 16 KiB did not.
-             * @enum {string}
-             */
-            outcome: "no-response" | "drops-large";
+            /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
+            clockWarning?: string;
         };
         Rates: {
             /**
@@ -6572,32 +6545,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    removeGroupMember: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
-                group: components["parameters"]["group-path"];
-                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
-                member: string;
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description Removed. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     getGroupLag: {
         parameters: {
             query?: never;
@@ -6620,6 +6567,32 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["GroupLag"];
                 };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    removeGroupMember: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a consumer group. */
+                group: components["parameters"]["group-path"];
+                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
+                member: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Removed. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             default: components["responses"]["Problem"];
         };
@@ -6766,43 +6739,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    unparkRecords: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
-                group: components["parameters"]["group-path"];
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "replay": [
-                 *         "0@17"
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["Unpark"];
-            };
-        };
-        responses: {
-            /** @description Done. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Unparked"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     listGroupErrors: {
         parameters: {
             query: {
@@ -6883,6 +6819,75 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    getClusterHealth: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description One entry per member. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterHealth"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    followCluster: {
+        parameters: {
+            query?: {
+                /** @description The last id received, to continue after it. */
+                after?: string;
+                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+                ticket?: components["parameters"]["ticket-query"];
+            };
+            header?: {
+                /** @description The last id received. Overrides `after`. */
+                "last-event-id"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The events. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    finishUpgrade: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The cluster uses that level. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     listBrokers: {
         parameters: {
             query?: never;
@@ -6953,6 +6958,100 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Operation"];
                 };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    checkBrokerStop: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: components["parameters"]["broker-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StopCheck"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    killBroker: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: components["parameters"]["broker-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The broker is about to be killed. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    drainBroker: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: components["parameters"]["broker-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The operation has started. `Location` shows its progress. */
+            202: {
+                headers: {
+                    /** @description The URL of the operation. */
+                    Location: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Operation"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    undrainBroker: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: components["parameters"]["broker-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The broker can hold replicas again. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
             };
             default: components["responses"]["Problem"];
         };
@@ -7106,51 +7205,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    checkBrokerStop: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The id of a broker. */
-                broker: components["parameters"]["broker-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The result. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["StopCheck"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    getClusterHealth: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description One entry per member. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["ClusterHealth"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     getRates: {
         parameters: {
             query?: {
@@ -7212,57 +7266,6 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
-    followCluster: {
-        parameters: {
-            query?: {
-                /** @description The last id received, to continue after it. */
-                after?: string;
-                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: components["parameters"]["ticket-query"];
-            };
-            header?: {
-                /** @description The last id received. Overrides `after`. */
-                "last-event-id"?: string;
-            };
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The events. */
-            200: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "text/event-stream": string;
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    killBroker: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The id of a broker. */
-                broker: components["parameters"]["broker-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The broker is about to be killed. */
-            202: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
     moveReplicas: {
         parameters: {
             query?: never;
@@ -7299,73 +7302,6 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["Operation"];
                 };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    drainBroker: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The id of a broker. */
-                broker: components["parameters"]["broker-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The operation has started. `Location` shows its progress. */
-            202: {
-                headers: {
-                    /** @description The URL of the operation. */
-                    Location: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Operation"];
-                };
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    undrainBroker: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The id of a broker. */
-                broker: components["parameters"]["broker-path"];
-            };
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The broker can hold replicas again. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
-            };
-            default: components["responses"]["Problem"];
-        };
-    };
-    finishUpgrade: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The cluster uses that level. */
-            204: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content?: never;
             };
             default: components["responses"]["Problem"];
         };

@@ -1,63 +1,58 @@
+/** The parts of the cluster that both the routes and the feeds describe. */
 import { z } from '@hono/zod-openapi'
 
-import { leadershipShape } from './leadership.ts'
-import { bounded, brokerIdSchema, count, partitionNumber, time, topicNameSchema } from './schemas.ts'
-import { currentRate, stageLatenciesSchema } from './statistics-schemas.ts'
+import { mapStages, STAGES } from '../../../base/observability/stages.ts'
+import { LEADERSHIP_REASONS, type Leadership } from '../../../consensus/trace/leadership.ts'
+import type { Operation } from '../../../services/metadata/port/operation.ts'
+import { timeText } from '../records/timestamp.ts'
+import {
+  brokerIdSchema,
+  count,
+  currentRate,
+  decimal,
+  partitionNumber,
+  time,
+  topicNameSchema,
+} from './schemas.ts'
 
-const replicaSchema = z
-  .object({
-    broker: brokerIdSchema('The broker that holds the replica.'),
-    acceptedSlot: count('The last slot that the replica accepted.'),
-    lagMs: count('The lag behind the leader, in milliseconds.'),
-    lagSlots: count('The lag behind the leader, in log entries.'),
-    inSync: z.boolean(),
-    state: z.enum(['leader', 'synced', 'preparing', 'syncing', 'learner', 'unreachable']),
-  })
-  .openapi('Replica')
-
-const leadershipSchema = z
-  .object({ ...leadershipShape, since: time('When it was elected.') })
-  .openapi('Leadership')
-
-const slotRunSchema = z
-  .object({
-    firstSlot: count('The first of these slots.'),
-    lastSlot: count('The last of these slots.'),
-    ballot: z.string().describe('The ballot in which they were proposed.'),
-    proposer: brokerIdSchema('The leader of that ballot.'),
-  })
-  .openapi('SlotRun')
-
-export const paxosSchema = z
-  .object({
-    topic: topicNameSchema,
-    partition: partitionNumber,
-    answeredBy: brokerIdSchema('The broker that reported this state.'),
-    ballot: z.string().describe('The current ballot.'),
-    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
-    role: z.enum(['leader', 'candidate', 'follower', 'retired']),
-    promised: z.string().describe('The highest ballot promised.'),
-    accepted: z.string().describe('The ballot of the last accepted entry.'),
-    acceptedSlot: count('The last slot accepted.'),
-    chosen: count('The highest slot known to be chosen.'),
-    highWatermark: count('The first offset that is not yet readable.'),
-    replicas: z.array(replicaSchema),
-    voters: z.array(brokerIdSchema('A broker whose replica votes.')).describe('A majority of them decides.'),
-    inSyncNeeded: count(
-      'Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.',
+/** The fields that describe an election. */
+export const leadershipShape = {
+  ballot: z.string().openapi({ description: 'The ballot of the new leader.', example: '1.2.3' }),
+  leader: brokerIdSchema('The new leader.'),
+  previous: brokerIdSchema('The leader before it, if there was one.').optional(),
+  reason: z
+    .enum(LEADERSHIP_REASONS)
+    .describe(
+      '`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was ' +
+        'stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost ' +
+        'its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader ' +
+        'had just started, and found no leader.',
     ),
-    maxLagMs: count('A replica that lags by more milliseconds is not in sync.'),
-    maxLagSlots: count('A replica that lags by more slots is not in sync.'),
-    leaderships: z
-      .array(leadershipSchema)
-      .describe('The last 16 elections that running brokers have seen, newest first.'),
-    logEnd: z
-      .array(slotRunSchema)
-      .describe(
-        'The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.',
-      ),
+  leaderlessMs: count(
+    'How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.',
+  ).optional(),
+}
+
+export function leadershipJson({ ballot, leader, previous, reason, leaderlessMs }: Leadership) {
+  return { ballot, leader: String(leader), previous: previous?.toString(), reason, leaderlessMs }
+}
+
+const latencySchema = z
+  .object({
+    count: count('The number of measurements.'),
+    p50Ms: decimal('The median, in milliseconds.'),
+    p99Ms: decimal('The 99th percentile, in milliseconds.'),
   })
-  .openapi('Paxos')
+  .openapi('Latency')
+
+const stageLatenciesSchema = z.object(mapStages(() => latencySchema.optional())).openapi('StageLatencies', {
+  description:
+    'The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. ' +
+    '`replication` is the time that this broker takes to store a batch on a majority.\n\n' +
+    Object.entries(STAGES)
+      .map(([name, meaning]) => `- \`${name}\`: ${meaning}`)
+      .join('\n'),
+})
 
 export const brokerSchema = z
   .object({
@@ -96,41 +91,6 @@ export const brokerSchema = z
       ),
   })
   .openapi('Broker')
-
-export const brokerListSchema = z.object({ items: z.array(brokerSchema) }).openapi('BrokerList')
-
-export const clusterSchema = z
-  .object({
-    id: z.string().describe('The cluster’s id.'),
-    name: z.string().describe('Its name for people. Until one is set, it is made from the id.'),
-    controller: brokerIdSchema('The leader of the metadata group. Omitted while there is none.').optional(),
-    broker: brokerIdSchema('The responding broker.'),
-    version: z.string().describe('The version of the responding broker.'),
-    featureLevel: count('The active feature level. Absent while the broker is starting.').optional(),
-    brokerCount: count('The number of brokers.'),
-    aliveCount: count('The number of live brokers.'),
-    fencedBrokers: z
-      .array(brokerIdSchema('A broker.'))
-      .describe('Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.'),
-    dev: z
-      .object({
-        restartAfterMs: count('How long a killed broker stays down. Omitted with `--no-restart`.').optional(),
-      })
-      .optional()
-      .describe('Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.'),
-  })
-  .openapi('Cluster')
-
-export const healthSchema = z
-  .object({
-    status: z.enum(['ok', 'unavailable']),
-    reason: z.string().optional().describe('Why the broker is unavailable.'),
-    clockWarning: z
-      .string()
-      .optional()
-      .describe('Only from `/readyz`: a current or recent problem with the broker’s clock.'),
-  })
-  .openapi('Health')
 
 export const operationSchema = z
   .object({
@@ -172,22 +132,25 @@ export const operationSchema = z
   })
   .openapi('Operation')
 
-export const operationListSchema = z
-  .object({ items: z.array(operationSchema).describe('Newest first.') })
-  .openapi('OperationList')
+export function operationJson(operation: Operation): z.infer<typeof operationSchema> {
+  const { id, subject, state, stepsDone, stepsTotal, startedAtMs, endedAtMs, problem } = operation
+  return {
+    id,
+    kind: subject.kind,
+    state,
+    ...subjectJson(subject),
+    stepsDone,
+    stepsTotal,
+    startedAt: timeText(startedAtMs),
+    ...(endedAtMs === undefined ? {} : { endedAt: timeText(endedAtMs) }),
+    problem,
+  }
+}
 
-export const replicasSchema = z
-  .strictObject({
-    brokers: bounded(
-      z
-        .array(
-          z
-            .string()
-            .regex(/^\d{1,5}$/)
-            .openapi({ description: 'The id of a broker.', example: '1' }),
-        )
-        .min(1)
-        .max(7),
-    ).describe('The brokers that should hold the partition, preferred leader first.'),
-  })
-  .openapi('Replicas')
+function subjectJson(subject: Operation['subject']): Partial<z.infer<typeof operationSchema>> {
+  if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
+    return { broker: String(subject.broker), store: subject.store }
+  if (subject.kind !== 'move-replicas') return 'broker' in subject ? { broker: String(subject.broker) } : {}
+  const { topic, partition, target } = subject
+  return { topic, partition, replicas: target.map(String) }
+}

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
-import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
 import { TOPIC_NAME } from '../../../base/topic.ts'
+import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
 import {
   DELAY_MS_MAX,
   MEMBER_NAME,
@@ -71,3 +71,6 @@ export const sourceSchema = z
   .string()
   .describe('Identifies the group and partition, to deduplicate outputs. Only a seek changes it.')
 export const fenceSchema = count('Grows whenever a partition of an ordered group changes hands.')
+
+export const FROM_DOC =
+  'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'

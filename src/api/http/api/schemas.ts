@@ -2,9 +2,9 @@ import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
-import { topicSettings } from '../../../base/topic-settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
+import { parseTimestamp } from '../records/timestamp.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
 
@@ -30,6 +30,12 @@ export function count(description: string, bounds: { readonly min?: number; read
 
 export const time = (description: string) =>
   z.string().openapi({ description, format: 'date-time', example: '2026-01-31T12:00:00.000Z' })
+
+export const EXPECTED_TIME = 'expected a time from 1970 to 9999 in RFC 3339, such as 2030-01-31T12:00:00Z'
+
+/** A time that a client sends. `parseTimestamp` accepts whatever passes. */
+export const givenTime = (description: string) =>
+  time(description).refine((text) => parseTimestamp(text) !== undefined, EXPECTED_TIME)
 
 /** All ids in the API are strings. */
 export const brokerIdSchema = (description: string) => z.string().openapi({ description, example: '1' })
@@ -88,91 +94,6 @@ export function configChange<Config>(config: ChangeOf<Config> | undefined): Part
     Object.entries(config ?? {}).filter(([, value]) => value !== undefined),
   ) as Partial<Config>
 }
-
-const configShape = settingsShape(topicSettings)
-const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
-const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
-  description: 'Omitted settings keep their values, or get their defaults in a new topic.',
-})
-
-export const topicSpecSchema = z
-  .strictObject({
-    partitions: count('The number of partitions. Default: 1.', { min: 1, max: 1_000 }).optional(),
-    replicationFactor: count('Replicas per partition. Default: 3, or all brokers if there are fewer.', {
-      min: 1,
-      max: 7,
-    }).optional(),
-    config: topicConfigChangeSchema.optional(),
-  })
-  .openapi('TopicSpec')
-
-export const topicChangeSchema = z
-  .strictObject({
-    partitions: count(
-      'The new number of partitions, which can only grow. Keys then map to different partitions, and retries of ' +
-        'earlier requests are not deduplicated.',
-      { min: 1, max: 1_000 },
-    ).optional(),
-    config: topicConfigChangeSchema.optional(),
-  })
-  .openapi('TopicChange')
-
-export const leaderMoveSchema = z
-  .strictObject({
-    broker: z
-      .string()
-      .regex(/^[1-9]\d{0,4}$/)
-      .openapi({ description: 'The new leader. It must hold a replica.', example: '2' }),
-  })
-  .openapi('LeaderMove')
-
-export const trimSchema = z
-  .strictObject({
-    beforeOffset: count('The first offset to keep. At most the high watermark.'),
-  })
-  .openapi('Trim')
-
-export const trimmedSchema = z
-  .object({
-    topic: topicNameSchema,
-    partition: partitionNumber,
-    logStart: count('The first retained offset.'),
-  })
-  .openapi('Trimmed')
-
-export const partitionSchema = z
-  .object({
-    partition: partitionNumber,
-    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
-    replicas: z.array(z.string()).describe('The brokers that hold the partition.'),
-    inSync: z
-      .array(z.string())
-      .optional()
-      .describe('The replicas that lag by at most `maxLagMs`. Omitted if unknown.'),
-    logStart: count('The first retained offset.').optional(),
-    highWatermark: count('The first offset that is not yet readable.').optional(),
-    sizeBytes: count('Bytes on the leader’s disk.').optional(),
-  })
-  .openapi('Partition')
-
-export const topicSchema = z
-  .object({
-    name: topicNameSchema,
-    id: z.string().describe('Changes if the topic is deleted and created again.'),
-    partitions: z.array(partitionSchema),
-    config: topicConfigSchema,
-    createdAt: time('When the topic was created.'),
-  })
-  .openapi('Topic')
-
-export const topicSummarySchema = z.object({
-  name: topicNameSchema,
-  id: z.string(),
-  partitionCount: count('The number of partitions.', { min: 1 }),
-  replicationFactor: count('Replicas per partition.', { min: 1 }),
-  config: topicConfigSchema,
-  createdAt: time('When the topic was created.'),
-})
 
 /** One page of a list. */
 export function listSchema<Item extends z.ZodType>(item: Item) {
@@ -279,12 +200,10 @@ export const topicPageSchema = z
   })
   .openapi('TopicPage')
 
-export const offsetsSchema = z
-  .object({
-    topic: topicNameSchema,
-    partition: partitionNumber,
-    earliest: count('The first retained offset.'),
-    latest: count('The offset that the next record gets.'),
-    offset: count('The offset that `at` resolves to. Omitted without `at`.').optional(),
-  })
-  .openapi('Offsets')
+export const decimal = (description: string) => z.number().min(0).openapi({ description, format: 'double' })
+
+export const currentRate = decimal('Records stored per second, over the last 5 to 10 seconds.')
+
+export function rateJson(recordsPerSecond: number): number {
+  return Math.round(recordsPerSecond * 100) / 100
+}

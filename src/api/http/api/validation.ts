@@ -32,15 +32,16 @@ export function validateParameters<Schema extends z.ZodType<object>>(
   if (result.success) return result.data
   const issue = result.error.issues[0]!
   const name = String(issue.path[0])
-  const text = given[name]
-  if (typeof text !== 'string') throw new SynodError('invalid-parameter', `The request needs '${name}'.`)
+  const text = given[name] as string | undefined
   const hint =
     issue.code === 'invalid_value'
-      ? unknownWordHint(name, text, issue.values.map(String))
+      ? unknownWordHint(name, text ?? '', issue.values.map(String))
       : issue.message.replace(/^expected (.*)/, `${name} must be $1.`) || undefined
-  throw new SynodError('invalid-parameter', `'${text.slice(0, 260)}' is not a valid value for '${name}'.`, {
-    hint,
-  })
+  const detail =
+    text === undefined
+      ? `The parameter '${name}' is missing.`
+      : `'${text.slice(0, 260)}' is not a valid value for '${name}'.`
+  throw new SynodError('invalid-parameter', detail, { hint })
 }
 
 /** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */

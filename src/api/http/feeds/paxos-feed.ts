@@ -1,19 +1,17 @@
 import { z } from '@hono/zod-openapi'
 
-import { timeText } from '../records/timestamp.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Episode, TraceEvent } from '../../../consensus/trace/event.ts'
 import { ROLES, TRACED_MESSAGES } from '../../../consensus/trace/packed.ts'
 import { brokerIdSchema, count, time } from '../api/schemas.ts'
+import { timeText } from '../records/timestamp.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import type { FeedDefinition } from './feed.ts'
 
-export const slotSchema = z
-  .int()
-  .min(1)
-  .max(10 ** 15 - 1)
-  .optional()
-  .describe('Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.')
+export const SLOTS = { min: 1, max: 10 ** 15 - 1 }
+export const SLOT_DESCRIPTION =
+  'Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.'
+export const slotSchema = z.int().min(SLOTS.min).max(SLOTS.max).optional().describe(SLOT_DESCRIPTION)
 
 const step = z
   .strictObject({

@@ -7,6 +7,7 @@ import {
   deliverySchema,
   failureShape,
   fenceSchema,
+  FROM_DOC,
   memberNameSchema,
   recordIdSchema,
   sourceSchema,
@@ -19,7 +20,6 @@ import { IDEMPOTENCY_KEY } from '../records/append.ts'
 import { PAGE_BYTES } from '../records/page-bounds.ts'
 import { FETCH_RECORDS, fetchNext, fetchRecords, LOST_IN_HEADER_MAX } from './fetch.ts'
 import { CREATE_CODES, GROUP_CODES, GROUP_PATH, groupParams } from './group-ref.ts'
-import { FROM_DOC } from '../routes/group-status.ts'
 import { settleDelivery, settlementSchema } from './settle.ts'
 
 const nextQuery = z.object({

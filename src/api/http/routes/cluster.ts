@@ -1,16 +1,36 @@
 import { z } from '@hono/zod-openapi'
-import { authorOf } from '../../../services/access/principal.ts'
-import { permits } from '../../../services/access/requirements.ts'
-import { SynodError } from '../../../base/errors.ts'
+
 import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../../base/ids.ts'
-import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
-import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
-import { brokerParams } from '../api/parameters.ts'
-import { INVALID_BODY, jsonResponse, textResponse, UNREACHABLE } from '../api/responses.ts'
-import { RequestCaller } from '../server/caller.ts'
+import type { BrokerHealth } from '../../../base/observability/health.ts'
+import { authorOf } from '../../../services/access/principal.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { INVALID_BODY, jsonResponse, UNREACHABLE } from '../api/responses.ts'
+import { brokerIdSchema, count } from '../api/schemas.ts'
+import { CLUSTER_FEED } from '../feeds/cluster-feed.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
-import { probeResponse, type ProbePath } from './probes.ts'
-import { brokerJson } from '../admin/to-json.ts'
+import { feedEndpoint } from './feeds.ts'
+
+const clusterSchema = z
+  .object({
+    id: z.string().describe('The cluster’s id.'),
+    name: z.string().describe('Its name for people. Until one is set, it is made from the id.'),
+    controller: brokerIdSchema('The leader of the metadata group. Omitted while there is none.').optional(),
+    broker: brokerIdSchema('The responding broker.'),
+    version: z.string().describe('The version of the responding broker.'),
+    featureLevel: count('The active feature level. Absent while the broker is starting.').optional(),
+    brokerCount: count('The number of brokers.'),
+    aliveCount: count('The number of live brokers.'),
+    fencedBrokers: z
+      .array(brokerIdSchema('A broker.'))
+      .describe('Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.'),
+    dev: z
+      .object({
+        restartAfterMs: count('How long a killed broker stays down. Omitted with `--no-restart`.').optional(),
+      })
+      .optional()
+      .describe('Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.'),
+  })
+  .openapi('Cluster')
 
 const clusterChangeSchema = z
   .strictObject({
@@ -20,6 +40,60 @@ const clusterChangeSchema = z
       .describe('The new name.'),
   })
   .openapi('ClusterChange')
+
+const conditionSchema = z
+  .object({
+    name: z.string().describe('Such as `disk-slow`. The manual’s page on monitoring lists the names.'),
+    message: z.string().describe('What the broker has found.'),
+    lastedMs: count('For how long it has lasted.'),
+  })
+  .openapi('HealthCondition')
+
+const certificateSchema = z
+  .object({
+    listener: z.string().describe('`public` or `internal`.'),
+    expiresInSeconds: z.number().describe('Negative after it has expired.'),
+  })
+  .openapi('HealthCertificate')
+
+const reportSchema = z
+  .object({
+    ready: z.boolean().describe('Whether its `/readyz` passes.'),
+    reason: z.string().optional().describe('Why it is not ready.'),
+    controller: brokerIdSchema('Omitted if the broker reaches none.').optional(),
+    unheard: z.array(brokerIdSchema('A broker.')).describe('The members whose heartbeats do not arrive.'),
+    conditions: z.array(conditionSchema).describe('Its unhealthy states, except those of peers and links.'),
+    fingerprints: z.array(z.string()).describe('Of its cluster secrets. It signs with the first.'),
+    encryption: z
+      .string()
+      .describe('How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`.'),
+    certificates: z.array(certificateSchema).describe('Of its ports that have TLS.'),
+  })
+  .openapi('HealthReport')
+
+const probeSchema = z
+  .object({
+    peer: brokerIdSchema('The broker to which the requests were sent.'),
+    outcome: z
+      .enum(['no-response', 'drops-large'])
+      .describe('`drops-large`: a small request passed, and one of 16 KiB did not.'),
+  })
+  .openapi('FailedProbe')
+
+const brokerHealthSchema = z
+  .object({
+    id: brokerIdSchema('The broker’s id.'),
+    report: reportSchema.optional(),
+    failedProbes: z
+      .array(probeSchema)
+      .optional()
+      .describe('Its links that carry heartbeats, but not requests. Omitted if that is unknown.'),
+  })
+  .openapi('BrokerHealth')
+
+const clusterHealthSchema = z
+  .object({ broker: brokerIdSchema('The responding broker.'), items: z.array(brokerHealthSchema) })
+  .openapi('ClusterHealth')
 
 export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
@@ -64,86 +138,60 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: {
       method: 'get',
-      path: '/v1/brokers',
-      operationId: 'listBrokers',
+      path: '/v1/cluster/health',
+      operationId: 'getClusterHealth',
       tags: ['cluster'],
-      access: 'credentials',
-      summary: 'List the brokers',
+      access: 'observe',
+      summary: 'Show what each broker knows about its health',
       description:
-        'Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, ' +
-        'rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`.',
-      responses: { 200: jsonResponse('The brokers.', brokerListSchema) },
-    },
-    handle: async (c) => c.json({ items: await describeBrokers(c.env) }, 200),
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: '/v1/brokers/{broker}',
-      operationId: 'getBroker',
-      tags: ['cluster'],
-      access: 'credentials',
-      summary: 'Show a broker',
-      description: 'Returns one entry of the broker list.',
-      request: {
-        params: brokerParams,
-      },
-      responses: { 200: jsonResponse('The broker.', brokerSchema) },
-      problems: ['not-found'],
+        'Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted ' +
+        'if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. ' +
+        '`synod doctor` compares and explains the views.',
+      responses: { 200: jsonResponse('One entry per member.', clusterHealthSchema) },
     },
     handle: async (c) => {
-      return c.json(namedMember(await describeBrokers(c.env), c.req.valid('param').broker), 200)
+      const { cluster } = c.env.ports
+      return c.json(
+        { broker: String(cluster.broker), items: (await cluster.gatherHealth()).map(healthJson) },
+        200,
+      )
     },
   }),
-  probe({
-    path: '/livez',
-    operationId: 'getLive',
-    summary: 'Check whether the broker is alive',
-    description: 'The liveness probe. A slow or isolated broker still counts as alive.',
-  }),
-  probe({
-    path: '/readyz',
-    operationId: 'getReady',
-    summary: 'Check whether the broker accepts requests',
+  feedEndpoint(CLUSTER_FEED, {
+    path: '/v1/cluster/events',
+    operationId: 'followCluster',
+    tags: ['cluster'],
+    summary: 'Follow what happens in the cluster, as server-sent events',
     description:
-      'The readiness probe. It passes if the broker has recovered, has reached a controller, and is not ' +
-      'shutting down. It still passes without a majority, because reads continue.',
-  }),
-  probe({
-    path: '/writez',
-    operationId: 'getWritable',
-    summary: 'Check whether the broker can store records',
-    description:
-      'The probe for load balancers. It passes if the broker is ready, has working links to a majority whose ' +
-      'disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.',
-  }),
-  probe({
-    path: '/startupz',
-    operationId: 'getStarted',
-    summary: 'Check whether the broker has started',
-    description:
-      'The startup probe. It fails while the broker recovers its data from disk, which can take a while.',
+      'Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, ' +
+      '`ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state ' +
+      'changes. It covers only the topics that the caller may see, and also works without a majority.',
+    problems: ['no-leader', 'draining'],
   }),
   endpoint({
     route: {
-      method: 'get',
-      path: '/metrics',
-      operationId: 'getMetrics',
-      tags: ['management'],
-      access: 'observe',
-      summary: 'Show metrics in the Prometheus text format',
-      description: 'Returns the counters, gauges and histograms of this broker only.',
-      responses: { 200: textResponse('The metrics.', 'text/plain') },
+      method: 'post',
+      path: '/v1/cluster/upgrade',
+      operationId: 'finishUpgrade',
+      tags: ['cluster'],
+      access: 'operate',
+      summary: 'Finish an upgrade',
+      description:
+        'Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.',
+      responses: { 204: { description: 'The cluster uses that level.' } },
+      problems: ['upgrade-unfinished', ...UNREACHABLE],
     },
-    handle: async (c) => c.text(await c.env.options.metrics(), 200),
+    handle: async (c) => {
+      await c.env.ports.operations.finishUpgrade(authorOf(c.env.principal))
+      return c.body(null, 204)
+    },
   }),
 ]
 
 function clusterJson(context: RequestContext) {
   const { ports, options } = context
-  const controller = ports.cluster.controller()
   const brokers = ports.cluster.brokers()
-  const body = {
+  return {
     id: ports.cluster.clusterId,
     name: clusterName(context),
     broker: String(ports.cluster.broker),
@@ -153,59 +201,26 @@ function clusterJson(context: RequestContext) {
     aliveCount: brokers.filter(({ state }) => state === 'alive').length,
     dev: options.dev && { restartAfterMs: options.dev.restartAfterMs },
     fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
+    controller: ports.cluster.controller()?.toString(),
   }
-  return controller === undefined ? body : { ...body, controller: String(controller) }
 }
 
-async function describeBrokers({ ports, principal }: RequestContext) {
-  const [stats, brokers] = await Promise.all([ports.statistics.brokers(), ports.cluster.describe()])
-  // Rate and latency reveal the traffic of all topics.
-  const hidden = permits(principal.grants, 'observe')
-    ? {}
-    : { recordsPerSecond: undefined, latency: undefined }
-  return brokers.map((broker) => ({ ...brokerJson(broker, stats.get(broker.id)), ...hidden }))
-}
-
-/** Error: 'not-found'. */
-export function namedMember<Broker extends { readonly id: string | number }>(
-  brokers: readonly Broker[],
-  id: string,
-): Broker {
-  const broker = brokers.find((candidate) => String(candidate.id) === id)
-  if (broker !== undefined) return broker
-  throw new SynodError('not-found', `There is no broker '${id}'.`, {
-    hint: 'List them with GET /v1/brokers.',
-  })
-}
-
-interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
-  readonly path: ProbePath
-}
-
-function probe(route: Probe): Endpoint {
-  const headers = z.object({
-    'Synod-Cluster': z.string().describe('The id of the broker’s cluster. Empty until it has joined one.'),
-  })
-  return endpoint({
-    route: {
-      ...route,
-      method: 'get',
-      tags: ['management'],
-      access: 'public',
-      responses: {
-        200: { ...jsonResponse('The check passed.', healthSchema), headers },
-        503: { ...jsonResponse('The check failed. See `reason`.', healthSchema), headers },
-      },
+function healthJson({ id, report, failedProbes }: BrokerHealth): z.infer<typeof brokerHealthSchema> {
+  return {
+    id: String(id),
+    report: report && {
+      ready: report.whyNotReady === undefined,
+      reason: report.whyNotReady,
+      controller: report.controller?.toString(),
+      unheard: report.unheard.map(String),
+      conditions: report.conditions.map(({ name, message, lastedMs }) => ({ name, message, lastedMs })),
+      fingerprints: [...report.fingerprints],
+      encryption: report.encryption,
+      certificates: report.certificates.map(({ listener, expiresInMs }) => ({
+        listener,
+        expiresInSeconds: Math.floor(expiresInMs / 1_000),
+      })),
     },
-    handle: (c) => {
-      // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
-      const isShown =
-        new RequestCaller(c.env.incoming, c.env.address).isLocal || permits(c.env.principal.grants, 'observe')
-      const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
-        isClosing: c.env.closing.aborted,
-        isShown,
-      })
-      return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })
-    },
-  })
+    failedProbes: failedProbes?.map(({ peer, outcome }) => ({ peer: String(peer), outcome })),
+  }
 }

@@ -1,10 +1,17 @@
+/** Serves the files that console/bundle.mjs has built. */
 import { createHash } from 'node:crypto'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import { existsSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 
-import { clusterName, type GatewayContext, type RequestContext } from '../server/context.ts'
-import { sendResponse } from '../server/response.ts'
-import { unzipped } from '../console/files.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { ALREADY_SENT, endpoint, type Endpoint, type Exchange, type Route } from '../api/endpoint.ts'
 import type { Provider, Served } from '../docs/served.ts'
+import { clusterName, type GatewayContext } from '../server/context.ts'
+import { sendResponse } from '../server/response.ts'
+
+export const CONSOLE_PATH = '/console/'
+/** No screen's path looks like this, because topics and groups are one level deeper. */
+const FILE_NAME = /^[\w-]+\.\w+$/
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
@@ -17,6 +24,52 @@ const TYPES: Readonly<Record<string, string>> = {
 const DEPTH_MAX = 16
 /** A policy cannot name an IPv6 address, and other characters could end its directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
+
+/** The bundle has this file next to it. A broker that runs from compiled modules uses the bundle's. */
+const PLACES = ['console.json', '../../../../synod/console.json'].map(
+  (path) => new URL(path, import.meta.url),
+)
+
+let files: ReadonlyMap<string, Buffer> | undefined
+const contents = new WeakMap<Buffer, Buffer>()
+
+/** The route of a page for people. It is hidden from the OpenAPI document, and holds no data that needs a grant. */
+export function pageRoute(path: string): Route {
+  return {
+    method: 'get',
+    path,
+    hide: true,
+    operationId: path,
+    tags: ['management'],
+    access: 'public',
+    summary: 'Show a page',
+    description: 'The console or the documentation.',
+    responses: { 200: { description: 'The page, or one of its files.' } },
+  }
+}
+
+export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
+  endpoint({ route: pageRoute('/console'), handle: (c) => c.redirect(`.${CONSOLE_PATH}`, 308) }),
+  endpoint({
+    route: pageRoute(`${CONSOLE_PATH}*`),
+    // An issuer sends the browser back with parameters of its own choice, which only the page reads.
+    ignoresQuery: true,
+    handle: ({ env }) => {
+      const rest = env.path.slice(CONSOLE_PATH.length)
+      const name = FILE_NAME.test(rest) ? rest : 'index.html'
+      // The manual uses the console's styles and scripts, so only the page can be turned off.
+      if (name === 'index.html' && env.options.console === 'off')
+        throw new SynodError('not-found', 'This broker does not serve the console.', {
+          hint: 'Start it with --console on.',
+        })
+      const gzipped = builtFile(name)
+      if (gzipped !== undefined) return sendBuiltFile(env, name, gzipped)
+      throw new SynodError('not-found', `This version of the console has no file '${name.slice(0, 100)}'.`, {
+        hint: 'Reload the page.',
+      })
+    },
+  }),
+]
 
 export function servedOf({ ports, options }: GatewayContext): Served {
   const { cluster, access } = ports
@@ -72,21 +125,17 @@ export function pagePolicy(connectSources: readonly string[]): string {
 
 /**
  * Sends a built file. If its name contains its hash, browsers may keep it. Pages and the worker carry the list of
- * members, so browsers must revalidate those.
+ * members, so browsers must revalidate those. It bypasses Hono's responses and `etag`, which copy the body.
  */
-export function sendBuiltFile(
-  request: IncomingMessage,
-  response: ServerResponse,
-  context: RequestContext,
-  { name, gzipped }: { readonly name: string; readonly gzipped: Buffer },
-): void {
+export function sendBuiltFile(context: Exchange, name: string, gzipped: Buffer) {
+  const { incoming: request, outgoing: response } = context
   const extension = name.slice(name.lastIndexOf('.') + 1)
   const served = servedOf(context)
   const isPage = extension === 'html'
   const isHashed = /-\w{8}\./.test(name)
   const isGzipped =
     !isPage && /\bgzip\b(?!;\s*q=0(?:\.0*)?(?:,|$))/.test(request.headers['accept-encoding'] ?? '')
-  const facts = JSON.stringify(served).replaceAll(/["&<]/g, (character) => `&#${character.charCodeAt(0)};`)
+  const facts = escapeHtml(JSON.stringify(served))
   const etag = `W/"${createHash('sha1')
     .update(isHashed ? name : gzipped)
     .update(facts)
@@ -100,11 +149,39 @@ export function sendBuiltFile(
     Vary: 'Origin, Accept-Encoding',
     ...(isGzipped ? { 'Content-Encoding': 'gzip' } : {}),
   }
-  if (request.headers['if-none-match'] === etag)
-    return sendResponse(response, { status: 304, headers, body: '' })
   const content = isGzipped ? gzipped : unzipped(gzipped)
   const body = isPage
     ? withRelativeLinks(content.toString(), context.path).replace('{served}', () => facts)
     : content
-  sendResponse(response, { status: 200, headers, body })
+  sendResponse(response, { status: request.headers['if-none-match'] === etag ? 304 : 200, headers, body })
+  return ALREADY_SENT
+}
+
+export function escapeHtml(text: string): string {
+  return text.replaceAll(/["&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
+}
+
+/**
+ * The gzipped content of a file that console/bundle.mjs has built. The first call reads them all, so that an upgrade
+ * on disk cannot mix two versions.
+ */
+export function builtFile(name: string): Buffer | undefined {
+  return (files ??= readFiles()).get(name)
+}
+
+export function builtFileNames(): string[] {
+  return [...(files ??= readFiles()).keys()]
+}
+
+/** Anyone may ask for these files, so all responses share one copy. */
+export function unzipped(gzipped: Buffer): Buffer {
+  if (!contents.has(gzipped)) contents.set(gzipped, gunzipSync(gzipped))
+  return contents.get(gzipped)!
+}
+
+function readFiles(): Map<string, Buffer> {
+  const place = PLACES.find((url) => existsSync(url))
+  const encoded =
+    place === undefined ? {} : (JSON.parse(readFileSync(place, 'utf8')) as Record<string, string>)
+  return new Map(Object.entries(encoded).map(([name, text]) => [name, Buffer.from(text, 'base64')]))
 }

@@ -1,20 +1,18 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
+import { jsonLine } from '../../../base/json-line.ts'
 import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
-import { jsonLine } from '../../../base/json-line.ts'
-import type { Endpoint, Route } from '../api/endpoint.ts'
+import { ALREADY_SENT, endpoint, type Endpoint, type Exchange, type Route } from '../api/endpoint.ts'
 import { ticket } from '../api/parameters.ts'
 import { textResponse } from '../api/responses.ts'
-import type { RequestContext } from '../server/context.ts'
-import { describeError } from '../server/error-report.ts'
+import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '../feeds/feed.ts'
+import { afterSchema } from '../feeds/feeds.ts'
 import { drained } from '../server/drain-monitor.ts'
+import { describeError } from '../server/error-report.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
-import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '../feeds/feed.ts'
 
 const HEARTBEAT_MS = 15_000
 
@@ -22,8 +20,6 @@ type FeedRoute = Pick<
   Route,
   'path' | 'operationId' | 'tags' | 'summary' | 'description' | 'request' | 'problems'
 >
-
-export const afterSchema = z.string().max(1_024).optional()
 
 const RESUMING = {
   headers: z.object({
@@ -41,49 +37,33 @@ const STREAM_TEXT =
  * A route with a query of its own cannot be resumed.
  */
 export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
-  return {
+  const request = { ...(route.request?.query === undefined && RESUMING), ...route.request }
+  return endpoint({
     route: {
       ...route,
       method: 'get',
       access: feed.rule,
       description: `${route.description} ${STREAM_TEXT}`,
-      request: {
-        ...(route.request?.query === undefined && RESUMING),
-        ...route.request,
-      },
+      request: request as { query: z.ZodObject },
       responses: { 200: textResponse('The events.', 'text/event-stream') },
     },
     isStream: true,
-    handle: (request, response, context, { query }) => {
-      const [topic, partition] = context.params
-      const after = String(request.headers['last-event-id'] ?? '') || query.get('after')
-      const asked = { topic, partition: partitionOf(partition), after, slot: slotOf(query.get('slot')) }
-      return serve(feed, asked, request, response, context)
+    handle: async (c) => {
+      const [topic, partition] = c.env.params
+      const { after, slot } = c.req.valid('query') as FeedRequest
+      await serve(feed, c.env, {
+        topic,
+        partition: partition === undefined ? undefined : Number(partition),
+        after: c.req.header('last-event-id') || after,
+        slot,
+      })
+      return ALREADY_SENT
     },
-  }
+  })
 }
 
-function partitionOf(text: string | undefined): number | undefined {
-  if (text === undefined || /^\d{1,5}$/.test(text)) return text === undefined ? undefined : Number(text)
-  throw new SynodError('invalid-parameter', `'${text.slice(0, 64)}' is not a partition number.`)
-}
-
-function slotOf(text: string | undefined): number | undefined {
-  if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text === undefined ? undefined : Number(text)
-  throw new SynodError(
-    'invalid-parameter',
-    `'${text.slice(0, 64)}' is not a slot number. Slots count from 1.`,
-  )
-}
-
-async function serve(
-  feed: FeedDefinition,
-  asked: FeedRequest,
-  request: IncomingMessage,
-  response: ServerResponse,
-  context: RequestContext,
-): Promise<void> {
-  const { meter } = context
+async function serve(feed: FeedDefinition, context: Exchange, asked: FeedRequest): Promise<void> {
+  const { meter, incoming: request, outgoing: response } = context
   const ended = watchRequest(context, response, 'stream')
   const stop = new AbortController()
   const left = disconnectSignal(response)

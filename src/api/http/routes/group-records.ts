@@ -1,36 +1,47 @@
-import type { ServerResponse } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { permits } from '../../../services/access/requirements.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { RecordQuery } from '../../../services/groups/port/groups.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import type { RecordSelection } from '../../../services/groups/port/groups.ts'
 import {
+  RECORD_ACTIONS,
   RECORD_STATES,
+  type RecordAction,
   type RecordId,
   type RecordState,
   type UnfinishedRecord,
 } from '../../../services/groups/port/status.ts'
+import type { Log } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
-import type { Topic } from '../../../base/topic.ts'
-import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { ALREADY_SENT, endpoint, type Endpoint, type Exchange } from '../api/endpoint.ts'
+import { recordIdsSchema } from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
-import { jsonResponse } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
 import { encodeFairly } from '../follow/reader-scheduler.ts'
 import { trimmedTo } from '../follow/resolve-plan.ts'
-import type { Log } from '../../../services/log/port/log.ts'
+import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
 import { parseRecordId, recordIdText, withMembers } from '../records/group-fields.ts'
 import { PAGE_BYTES, PageLines } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
-import { logOf, type RequestContext } from '../server/context.ts'
-import { choice, wholeNumber, type Query } from '../server/request.ts'
-import { sendJson, reserveUntilSent } from '../server/response.ts'
-import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
-import { ERROR_CHARS_MAX, errorSchema, failuresShape, recordStateSchema } from './group-status.ts'
+import { logOf } from '../server/context.ts'
+import { reserveUntilSent, sendJson } from '../server/response.ts'
+import { failuresShape } from './group-status.ts'
 
 /** delivery:partition@offset */
 const PAGE_KEY = /^\d{1,15}:\d{1,5}@\d{1,15}$/
+
+const recordStateSchema = z.enum(RECORD_STATES).openapi({
+  description: '`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.',
+  example: 'waiting',
+})
+
+const errorSchema = z
+  .string()
+  .max(1_000, 'expected a text of at most 1,000 characters')
+  .describe('Only records whose last failure had this reason, or one that differs only in ids and numbers.')
 
 const groupRecordSchema = z
   .object({
@@ -80,8 +91,28 @@ const errorListSchema = z
   })
   .openapi('GroupErrorList')
 
+const actionSchema = z
+  .strictObject({
+    action: z
+      .enum(Object.keys(RECORD_ACTIONS) as [RecordAction])
+      .describe(
+        '`retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked ' +
+          'records again, starting at attempt 1. `dismiss` treats parked records as done.',
+      ),
+    records: recordIdsSchema('The records to change.').optional(),
+    state: recordStateSchema.optional(),
+    error: errorSchema.optional(),
+  })
+  .openapi('RecordAction')
+
+const actedSchema = z
+  .object({ changed: count('The records that the action applied to.') })
+  .openapi('RecordsChanged')
+
+const recordListQuery = pageQuery.extend({ state: recordStateSchema, error: errorSchema.optional() })
+
 export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
-  {
+  endpoint({
     route: {
       method: 'get',
       path: `${GROUP_PATH}/records`,
@@ -95,14 +126,14 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
         'or waiting. Keys, values and headers need the right to read the topic.',
       request: {
         params: groupParams,
-        query: pageQuery.extend({ state: recordStateSchema, error: errorSchema.optional() }),
+        query: recordListQuery,
       },
       responses: listResponses,
       problems: LIST_CODES,
     },
-    handle: (_, response, context, { query }) => list(response, context, query, requiredState(query)),
-  },
-  {
+    handle: (c) => list(c.env, c.req.valid('query')),
+  }),
+  endpoint({
     route: {
       method: 'get',
       path: `${GROUP_PATH}/parked`,
@@ -115,8 +146,8 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       responses: listResponses,
       problems: LIST_CODES,
     },
-    handle: (_, response, context, { query }) => list(response, context, query, 'parked'),
-  },
+    handle: (c) => list(c.env, { ...c.req.valid('query'), state: 'parked' }),
+  }),
   endpoint({
     route: {
       method: 'get',
@@ -140,38 +171,47 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ items: [...errors], total }, 200)
     },
   }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/records`,
+      operationId: 'changeGroupRecords',
+      tags: ['groups'],
+      access: 'manage',
+      summary: 'Retry, park, replay or dismiss records',
+      description:
+        'Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another ' +
+        'state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order.',
+      request: {
+        params: groupParams,
+        body: { content: json(actionSchema, { action: 'retry', state: 'waiting' }), required: true },
+      },
+      responses: { 200: jsonResponse('Done.', actedSchema) },
+      problems: [...GROUP_CODES, ...INVALID_BODY],
+    },
+    handle: async (c) => {
+      const body = c.req.valid('json')
+      const selection = selectionOf(body)
+      const changed = await c.env.ports.groups.act(await groupRef(c.env), body.action, selection)
+      c.env.meter.payScan(changed)
+      return c.json({ changed }, 200)
+    },
+  }),
 ]
 
-function requiredState(query: Query): RecordState {
-  const state = choice(query, 'state', RECORD_STATES)
-  if (state !== undefined) return state
-  throw new SynodError('invalid-parameter', "The parameter 'state' is missing.", {
-    hint: 'Add state=leased, state=waiting or state=parked.',
-  })
-}
-
-function recordQuery(query: Query, state: RecordState): RecordQuery {
-  const limit = wholeNumber(query, 'limit', LIST_LIMIT) ?? LIST_LIMIT.default
-  const error = query.get('error')
-  if ((error?.length ?? 0) > ERROR_CHARS_MAX)
-    throw new SynodError('invalid-parameter', `'error' is longer than ${ERROR_CHARS_MAX} characters.`)
-  const token = query.get('pageToken')
-  const key = token === undefined ? undefined : decodePageToken(token, PAGE_KEY).split(':')
-  return { state, error, limit, after: key && { delivery: Number(key[0]), ...parseRecordId(key[1]!) } }
-}
-
-async function list(
-  response: ServerResponse,
-  context: RequestContext,
-  query: Query,
-  state: RecordState,
-): Promise<void> {
-  const { meter, ports, principal } = context
-  const { limit, ...selection } = recordQuery(query, state)
+async function list(context: Exchange, query: z.infer<typeof recordListQuery>) {
+  const { meter, ports, principal, outgoing: response } = context
+  const { state, error, limit = LIST_LIMIT.default, pageToken } = query
+  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split(':')
+  const after = key && { delivery: Number(key[0]), ...parseRecordId(key[1]!) }
   const ref = await groupRef(context)
   const mayRead = permits(principal.grants, 'read', { topic: ref.topic.name })
   if (mayRead) meter.check('readBytesPerSecond')
-  const { records: found, total, open } = await ports.groups.records(ref, { ...selection, limit: limit + 1 })
+  const {
+    records: found,
+    total,
+    open,
+  } = await ports.groups.records(ref, { state, error, after, limit: limit + 1 })
   meter.payPartitions(ref.topic.partitions.length)
   meter.payScan(open)
   const page = new PageLines({ recordsMax: limit, bytesMax: PAGE_BYTES.default })
@@ -182,7 +222,7 @@ async function list(
     const encode = () => itemJson(ref.topic.name, each, record ?? (mayRead ? 'trimmed' : 'hidden'))
     page.add(await encodeFairly(context.account, record?.value.byteLength ?? 0, encode))
   }
-  if (response.destroyed) return
+  if (response.destroyed) return ALREADY_SENT
   const nextPageToken = pageTokenAfter(
     found,
     page.lines.length,
@@ -192,6 +232,7 @@ async function list(
   reserveUntilSent(context, response, body.length)
   if (mayRead) meter.pay('readBytesPerSecond', Buffer.byteLength(body))
   sendJson(response, 200, body)
+  return ALREADY_SENT
 }
 
 /** Reads single records, or undefined for trimmed ones. Neighbours often fail together, so it keeps the last batch. */
@@ -231,4 +272,23 @@ function itemJson(
     ms === undefined ? undefined : timeText(ms),
   )
   return withMembers(content, { attempts, reason, holder, leasedAt, nextAttemptAt, parkedAt })
+}
+
+/** Generated clients send empty lists for fields that are not set. */
+function selectionOf({
+  action,
+  records = [],
+  state,
+  error,
+}: z.infer<typeof actionSchema>): RecordId[] | RecordSelection {
+  const states: readonly RecordState[] = RECORD_ACTIONS[action]
+  if (records.length > 0 && (state ?? error) === undefined) return records.map(parseRecordId)
+  if (records.length === 0 && state !== undefined && states.includes(state)) return { state, error }
+  const detail =
+    records.length === 0 && state !== undefined
+      ? `'${action}' applies only to records that are ${states.join(' or ')}.`
+      : "The body needs either 'records' or 'state'."
+  throw new SynodError('invalid-field', detail, {
+    hint: `Send {"action":"${action}","records":["0@17"]} or {"action":"${action}","state":"${states[0]}"}.`,
+  })
 }

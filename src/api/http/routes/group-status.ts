@@ -1,53 +1,42 @@
 import { z } from '@hono/zod-openapi'
 
-import { groupSettings } from '../../../services/groups/port/settings.ts'
-import { GROUP_STATE_NAMES, RECORD_STATES } from '../../../services/groups/port/status.ts'
+import type { Topic } from '../../../base/topic.ts'
 import {
-  groupModeSchema,
-  groupNameSchema,
-  memberNameSchema,
-  positionShape,
-  recordIdSchema,
-} from '../api/group-schemas.ts'
-import {
-  brokerIdSchema,
-  count,
-  listSchema,
-  partitionNumber,
-  settingsShape,
-  time,
-  topicNameSchema,
-} from '../api/schemas.ts'
+  GROUP_STATE_NAMES,
+  LAG_HISTORY,
+  type GroupState,
+  type GroupStatus,
+  type GroupSummary,
+} from '../../../services/groups/port/status.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { memberNameSchema, positionShape, recordIdSchema } from '../api/group-schemas.ts'
+import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
+import { topicParams } from '../api/parameters.ts'
+import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
+import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../api/schemas.ts'
+import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
+import { recordIdText } from '../records/group-fields.ts'
+import { timeText } from '../records/timestamp.ts'
+import { findTopic } from '../records/topic-lookup.ts'
+import type { RequestContext } from '../server/context.ts'
+import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './groups.ts'
 
-const configShape = settingsShape(groupSettings)
-const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
-  description: 'Omitted settings keep their values, or get their defaults in a new group.',
-})
-const paused = z
-  .boolean()
-  .describe('A paused group delivers no records. Workers can still settle the ones they have.')
-
-export const FROM_DOC =
-  'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'
-
-export const groupSpecSchema = z
-  .strictObject({
-    mode: groupModeSchema.optional(),
-    from: z.string().optional().describe(FROM_DOC),
-    config: configChangeSchema.optional(),
-  })
-  .openapi('GroupSpec')
-
-export const groupChangeSchema = z
-  .strictObject({ config: configChangeSchema.optional(), paused: paused.optional() })
-  .openapi('GroupChange')
-
-const headShape = { name: groupNameSchema, topic: topicNameSchema, mode: groupModeSchema, paused }
-const definitionShape = {
-  ...headShape,
-  id: z.string().describe('Changes if the group is deleted and created again.'),
-  config: z.object(configShape).openapi('GroupConfig'),
+const PAGE_KEYS = {
+  /** topic/group */
+  name: /^[\w.-]+\/[\w.-]+$/,
+  /** topic/group/state */
+  state: /^[\w.-]+\/[\w.-]+\/[a-z-]+$/,
 }
+
+const groupListQuery = listQuery.extend({
+  sort: z
+    .enum(['name', 'state'])
+    .optional()
+    .describe(
+      '`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.',
+    ),
+})
+
 const verdictSchema = z
   .object({
     state: z
@@ -94,11 +83,7 @@ const progressShape = {
   usedAt: time('When the group was last used.'),
 }
 
-export const groupInfoSchema = z
-  .object({ ...definitionShape, positions: z.array(z.object(positionShape).openapi('GroupPosition')) })
-  .openapi('GroupInfo')
-
-export const groupSummarySchema = z
+const groupSummarySchema = z
   .object({
     ...headShape,
     members: count('The members of an ordered group. HTTP workers and queue workers are not members.'),
@@ -106,7 +91,7 @@ export const groupSummarySchema = z
   })
   .openapi('GroupSummary')
 
-export const groupListSchema = listSchema(groupSummarySchema)
+const groupListSchema = listSchema(groupSummarySchema)
   .extend({
     totals: z
       .object({
@@ -133,17 +118,6 @@ const memberSchema = z
     heardMs: count('The time since the member’s lease was last renewed.'),
   })
   .openapi('GroupMember')
-
-export const recordStateSchema = z.enum(RECORD_STATES).openapi({
-  description: '`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.',
-  example: 'waiting',
-})
-
-export const ERROR_CHARS_MAX = 1_000
-export const errorSchema = z
-  .string()
-  .max(ERROR_CHARS_MAX)
-  .describe('Only records whose last failure had this reason, or one that differs only in ids and numbers.')
 
 export const failuresShape = {
   attempts: count('How often the record was tried.'),
@@ -172,7 +146,7 @@ const groupPartitionSchema = z
   })
   .openapi('GroupPartition')
 
-export const groupStatusSchema = z
+const groupStatusSchema = z
   .object({
     ...definitionShape,
     ...progressShape,
@@ -183,3 +157,181 @@ export const groupStatusSchema = z
     partitions: z.array(groupPartitionSchema),
   })
   .openapi('GroupStatus')
+
+const sampleSchema = z
+  .object({
+    at: time('When the sample was taken.'),
+    lag: count('Retained records that were neither acknowledged nor parked.'),
+    members: count('The members of an ordered group.'),
+  })
+  .openapi('GroupLagSample')
+
+const lagSchema = z
+  .object({
+    intervalMs: count('The usual time between two samples.'),
+    samples: z.array(sampleSchema).describe('Oldest first.'),
+  })
+  .openapi('GroupLag')
+
+export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/groups',
+      operationId: 'listGroups',
+      tags: ['groups'],
+      access: 'credentials',
+      summary: 'List the consumer groups of all topics',
+      description:
+        'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
+      request: { query: groupListQuery },
+      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
+      problems: ['invalid-cursor', ...UNREACHABLE],
+    },
+    handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/groups',
+      operationId: 'listTopicGroups',
+      tags: ['groups'],
+      access: 'see-topic',
+      summary: 'List the consumer groups of a topic',
+      description: 'Lists the groups that the caller may see, sorted by name.',
+      request: { params: topicParams, query: groupListQuery },
+      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
+      problems: [...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const topic = await findTopic(c.env, c.req.valid('param').topic)
+      return c.json(await list(c.env, topic, c.req.valid('query')), 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: GROUP_PATH,
+      operationId: 'getGroup',
+      tags: ['groups'],
+      access: 'see-group',
+      summary: 'Show a consumer group with its lag, members and partitions',
+      description: '`verdict` says whether the group needs attention, and why.',
+      request: { params: groupParams },
+      responses: { 200: jsonResponse('The group.', groupStatusSchema, etagHeaders) },
+      problems: GROUP_CODES,
+    },
+    handle: async (c) => {
+      const ref = await groupRef(c.env)
+      c.env.meter.payPartitions(ref.topic.partitions.length)
+      const status = await c.env.ports.groups.describe(ref)
+      c.header('ETag', groupEtag(ref, status))
+      return c.json(groupStatusJson(status), 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: `${GROUP_PATH}/lag`,
+      operationId: 'getGroupLag',
+      tags: ['groups'],
+      access: 'see-group',
+      summary: 'Show the lag of a consumer group over the last 15 minutes',
+      description:
+        'The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter ' +
+        'if the group was idle or the coordinator has changed. This call starts the sampling of an idle group.',
+      request: { params: groupParams },
+      responses: { 200: jsonResponse('The samples.', lagSchema) },
+      problems: GROUP_CODES,
+    },
+    handle: async (c) => {
+      const found = await c.env.ports.groups.lagSamples(await groupRef(c.env))
+      const samples = found.map(({ atMs, lag, members }) => ({ at: timeText(atMs), lag, members }))
+      return c.json({ intervalMs: LAG_HISTORY.intervalMs, samples }, 200)
+    },
+  }),
+]
+
+async function list(
+  { ports, principal, meter }: RequestContext,
+  topic: Topic | undefined,
+  query: z.infer<typeof groupListQuery>,
+) {
+  const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
+  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort]).split('/')
+  const after = key && { topic: key[0]!, name: key[1]!, state: key[2] as GroupState | undefined }
+  const {
+    groups: found,
+    isIncomplete,
+    totals,
+  } = await ports.groups.list({
+    topic,
+    prefix,
+    sort,
+    after,
+    limit: limit + 1,
+    grants: principal.grants,
+  })
+  meter.payScan(totals?.groups ?? 0)
+  const nextPageToken = pageTokenAfter(
+    found,
+    limit,
+    (group) => `${group.topic}/${group.name}${sort === 'state' ? `/${group.verdict.state}` : ''}`,
+  )
+  return {
+    items: found.slice(0, limit).map(groupSummaryJson),
+    nextPageToken,
+    totals,
+    incomplete: isIncomplete || undefined,
+  }
+}
+
+function groupSummaryJson(group: GroupSummary): z.infer<typeof groupSummarySchema> {
+  const { name, topic, mode, paused, members } = group
+  return { name, topic, mode, paused, members, ...progressJson(group) }
+}
+
+function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusSchema> {
+  return {
+    ...definitionJson(group.topic, group),
+    ...progressJson(group),
+    coordinator: String(group.coordinator),
+    open: group.open,
+    lost: group.lost,
+    members: group.members.map(({ member, partitions, leased, heardMs }) => ({
+      member,
+      partitions: [...partitions],
+      leased,
+      heardMs: Math.round(heardMs),
+    })),
+    partitions: group.partitions.map(({ oldestAtMs, ...partition }) => ({
+      ...partition,
+      oldestAt: oldestAtMs === undefined ? undefined : timeText(oldestAtMs),
+    })),
+  }
+}
+
+function progressJson(group: Omit<GroupSummary, 'members'>) {
+  const { lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAtMs } =
+    group
+  const { verdict, leased, waiting, longestRunning: longest } = group
+  return {
+    verdict,
+    lag,
+    lagMs,
+    leased,
+    waiting,
+    parked,
+    longestRunning: longest && {
+      record: recordIdText(longest),
+      runningMs: longest.runningMs,
+      holder: longest.holder,
+    },
+    unknownPartitions,
+    stuckPartitions,
+    fetches,
+    blockedBy,
+    rates,
+    usedAt: timeText(usedAtMs),
+  }
+}

@@ -1,93 +1,114 @@
 import { z } from '@hono/zod-openapi'
 
-import { authorize } from '../../../services/access/requirements.ts'
-import { rejectInternalTopic, configError } from '../../../base/errors.ts'
-import type { GroupConfig } from '../../../services/groups/port/settings.ts'
-import type { GroupState } from '../../../services/groups/port/status.ts'
+import { configError, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
 import type { ChangeOf } from '../../../base/settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { memberNameSchema } from '../api/group-schemas.ts'
+import { authorize } from '../../../services/access/requirements.ts'
+import type { GroupRef } from '../../../services/groups/port/groups.ts'
+import { groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
+import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
-import { topicParams } from '../api/parameters.ts'
-import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
-import { configChange } from '../api/schemas.ts'
-import { resolvePositions } from '../follow/group-lookup.ts'
-import { findTopic, topicNotFound } from '../records/topic-lookup.ts'
-import type { RequestContext } from '../server/context.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
+import {
+  FROM_DOC,
+  groupModeSchema,
+  groupNameSchema,
+  memberNameSchema,
+  positionShape,
+} from '../api/group-schemas.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
+import {
+  bounded,
+  configChange,
+  count,
+  partitionNumber,
+  settingsShape,
+  topicNameSchema,
+} from '../api/schemas.ts'
+import { fullGroupId, resolvePositions } from '../follow/group-lookup.ts'
 import {
   CREATE_CODES,
-  etagHeaders,
-  groupEtag,
   GROUP_CODES,
   GROUP_PATH,
   groupParams,
   groupRef,
-  groupToChange,
-  ifMatch,
+  POSITION_CODES,
 } from '../groups/group-ref.ts'
-import {
-  groupChangeSchema,
-  groupInfoSchema,
-  groupListSchema,
-  groupSpecSchema,
-  groupStatusSchema,
-} from './group-status.ts'
-import { groupInfoJson, groupStatusJson, groupSummaryJson } from '../groups/to-json.ts'
+import { namedPartition, topicNotFound } from '../records/topic-lookup.ts'
+import type { LookupContext, RequestContext } from '../server/context.ts'
+
+const configShape = settingsShape(groupSettings)
+const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
+  description: 'Omitted settings keep their values, or get their defaults in a new group.',
+})
+const paused = z
+  .boolean()
+  .describe('A paused group delivers no records. Workers can still settle the ones they have.')
+
+const groupSpecSchema = z
+  .strictObject({
+    mode: groupModeSchema.optional(),
+    from: z.string().optional().describe(FROM_DOC),
+    config: configChangeSchema.optional(),
+  })
+  .openapi('GroupSpec')
+
+const groupChangeSchema = z
+  .strictObject({ config: configChangeSchema.optional(), paused: paused.optional() })
+  .openapi('GroupChange')
+
+export const headShape = { name: groupNameSchema, topic: topicNameSchema, mode: groupModeSchema, paused }
+export const definitionShape = {
+  ...headShape,
+  id: z.string().describe('Changes if the group is deleted and created again.'),
+  config: z.object(configShape).openapi('GroupConfig'),
+}
+const groupInfoSchema = z
+  .object({ ...definitionShape, positions: z.array(z.object(positionShape).openapi('GroupPosition')) })
+  .openapi('GroupInfo')
+
+const seekSchema = z
+  .strictObject({
+    to: z
+      .string()
+      .describe(
+        '`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, ' +
+          'which moves only the partitions that it names.',
+      ),
+    partitions: bounded(z.array(partitionNumber).min(1).max(1_000))
+      .optional()
+      .describe('Move only these partitions.'),
+    dryRun: z.boolean().optional().describe('Show the result, but change nothing.'),
+  })
+  .openapi('GroupSeek')
+
+const moveSchema = z
+  .object({
+    partition: partitionNumber,
+    before: count('The group’s next offset just before the seek.'),
+    after: count('The group’s next offset after the seek.'),
+    records: count(
+      'Positive: records are skipped, including those that wait for their key. Negative: records are delivered again.',
+      { min: Number.MIN_SAFE_INTEGER },
+    ),
+  })
+  .openapi('GroupSeekPosition')
+
+const resultSchema = z
+  .object({
+    positions: z.array(moveSchema),
+    withinMs: count(
+      'The seek takes effect within this time, because a queue waits for running leases. 0 in a dry run.',
+    ),
+  })
+  .openapi('GroupSeekResult')
+
+export const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming does not change it.')
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
 const GROUP_CHANGE = { config: { attemptsMax: 10 } }
-const PAGE_KEYS = {
-  /** topic/group */
-  name: /^[\w.-]+\/[\w.-]+$/,
-  /** topic/group/state */
-  state: /^[\w.-]+\/[\w.-]+\/[a-z-]+$/,
-}
-
-const groupListQuery = listQuery.extend({
-  sort: z
-    .enum(['name', 'state'])
-    .optional()
-    .describe(
-      '`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.',
-    ),
-})
 
 export const GROUP_ENDPOINTS: readonly Endpoint[] = [
-  endpoint({
-    route: {
-      method: 'get',
-      path: '/v1/groups',
-      operationId: 'listGroups',
-      tags: ['groups'],
-      access: 'credentials',
-      summary: 'List the consumer groups of all topics',
-      description:
-        'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
-      request: { query: groupListQuery },
-      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
-      problems: ['invalid-cursor', ...UNREACHABLE],
-    },
-    handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/groups',
-      operationId: 'listTopicGroups',
-      tags: ['groups'],
-      access: 'see-topic',
-      summary: 'List the consumer groups of a topic',
-      description: 'Lists the groups that the caller may see, sorted by name.',
-      request: { params: topicParams, query: groupListQuery },
-      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
-      problems: [...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE],
-    },
-    handle: async (c) => {
-      const topic = await findTopic(c.env, c.req.valid('param').topic)
-      return c.json(await list(c.env, topic, c.req.valid('query')), 200)
-    },
-  }),
   endpoint({
     route: {
       method: 'put',
@@ -119,27 +140,6 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
       return created ? c.json(body, 201) : c.json(body, 200)
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'get',
-      path: GROUP_PATH,
-      operationId: 'getGroup',
-      tags: ['groups'],
-      access: 'see-group',
-      summary: 'Show a consumer group with its lag, members and partitions',
-      description: '`verdict` says whether the group needs attention, and why.',
-      request: { params: groupParams },
-      responses: { 200: jsonResponse('The group.', groupStatusSchema, etagHeaders) },
-      problems: GROUP_CODES,
-    },
-    handle: async (c) => {
-      const ref = await groupRef(c.env)
-      c.env.meter.payPartitions(ref.topic.partitions.length)
-      const status = await c.env.ports.groups.describe(ref)
-      c.header('ETag', groupEtag(ref, status))
-      return c.json(groupStatusJson(status), 200)
     },
   }),
   endpoint({
@@ -211,40 +211,63 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return c.body(null, 204)
     },
   }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/seek`,
+      operationId: 'seekGroup',
+      tags: ['groups'],
+      access: 'manage',
+      summary: 'Move a consumer group to another position',
+      description:
+        'Skips records, or delivers them again. Workers can keep running. All records from the new position on start ' +
+        'again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward.',
+      request: {
+        params: groupParams,
+        headers: ifMatch,
+        body: { content: json(seekSchema, { to: 'earliest', dryRun: true }), required: true },
+      },
+      responses: { 200: jsonResponse('The old and new positions.', resultSchema, etagHeaders) },
+      problems: [...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch'],
+    },
+    handle: async (c) => {
+      const { groups } = c.env.ports
+      const body = c.req.valid('json')
+      const { ref, group, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      const seek = await targetsOf(c.env, ref.topic, body)
+      const altered =
+        body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
+      const positions = seek.map(({ partition, nextOffset: after }) => {
+        // A partition that was just added starts at 0.
+        const { nextOffset: before = 0, heldByKey = 0 } = group.positions[partition] ?? {}
+        return { partition, before, after, records: after - before + (after >= before ? heldByKey : 0) }
+      })
+      c.header('ETag', groupEtag(ref, altered.group))
+      return c.json({ positions, withinMs: altered.withinMs }, 200)
+    },
+  }),
 ]
 
-async function list(
-  { ports, principal, meter }: RequestContext,
-  topic: Topic | undefined,
-  query: z.infer<typeof groupListQuery>,
-) {
-  const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
-  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort]).split('/')
-  const after = key && { topic: key[0]!, name: key[1]!, state: key[2] as GroupState | undefined }
-  const {
-    groups: found,
-    isIncomplete,
-    totals,
-  } = await ports.groups.list({
-    topic,
-    prefix,
-    sort,
-    after,
-    limit: limit + 1,
-    grants: principal.grants,
-  })
-  meter.payScan(totals?.groups ?? 0)
-  const nextPageToken = pageTokenAfter(
-    found,
-    limit,
-    (group) => `${group.topic}/${group.name}${sort === 'state' ? `/${group.verdict.state}` : ''}`,
-  )
-  return {
-    items: found.slice(0, limit).map(groupSummaryJson),
-    nextPageToken,
-    totals,
-    incomplete: isIncomplete || undefined,
-  }
+export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision'>): string {
+  return etagOf({ id: fullGroupId(ref, group.id), revision: group.revision })
+}
+
+/**
+ * Finds the group that a request changes. The shard checks `ref.id` and `ifRevision` again when it applies the change.
+ * Errors: 'group-not-found', 'etag-mismatch', and those of `groupRef`.
+ */
+async function groupToChange(
+  context: RequestContext,
+  ifMatchHeader: string | undefined,
+): Promise<{ ref: GroupRef; group: GroupInfo; ifRevision: number | undefined }> {
+  const ref = await groupRef(context)
+  const group = await context.ports.groups.find(ref)
+  if (group === undefined)
+    throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
+  const ifRevision = requiredRevision('group', fullGroupId(ref, group.id), ifMatchHeader)
+  if (ifRevision !== undefined && ifRevision !== group.revision)
+    throw new SynodError('etag-mismatch', `The group '${ref.name}' has changed.`)
+  return { ref: { ...ref, id: group.id }, group, ifRevision }
 }
 
 /** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists. Errors: 'invalid-config'. */
@@ -266,4 +289,28 @@ async function checkedConfig(
     throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
   }
   return configChange(config)
+}
+
+async function targetsOf(
+  context: LookupContext,
+  topic: Topic,
+  { to, partitions }: z.infer<typeof seekSchema>,
+): Promise<GroupPosition[]> {
+  const chosen = partitions?.map((partition) => namedPartition(topic, partition))
+  const positions = await resolvePositions(context, topic, to, chosen)
+  if (!to.includes('@')) return positions
+  // A read starts the other partitions at their earliest record. Here that would repeat all their work.
+  const named = new Set(to.split(',').map((position) => Number.parseInt(position, 10)))
+  return positions.filter(({ partition }) => named.has(partition))
+}
+
+function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
+  return { ...definitionJson(topic.name, group), positions: [...group.positions] }
+}
+
+export function definitionJson(
+  topic: string,
+  { name, id, mode, config, paused }: Omit<GroupInfo, 'positions'>,
+) {
+  return { name, topic, id: String(id), mode, config, paused }
 }

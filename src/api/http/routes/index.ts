@@ -1,34 +1,30 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { z } from '@hono/zod-openapi'
 
-import { BROWSER_ENDPOINTS } from '../access/browser-endpoints.ts'
-import { CALLER_ENDPOINTS } from './credentials.ts'
-import { ISSUER_ENDPOINTS } from '../access/issuer-endpoints.ts'
-import { KEY_ENDPOINTS } from './keys.ts'
-import { CLUSTER_EVENTS_ENDPOINT, KILL_ENDPOINT } from '../admin/cluster-events.ts'
-import { CLUSTER_ENDPOINTS } from './cluster.ts'
-import { CLUSTER_CHANGE_ENDPOINTS } from '../admin/cluster-changes.ts'
-import { OPERATION_ENDPOINTS } from './operations.ts'
-import { PARTITION_ENDPOINTS } from './partitions.ts'
-import { STATISTICS_ENDPOINTS } from './statistics.ts'
-import { HEALTH_ENDPOINT } from '../admin/health.ts'
-import { STOP_CHECK_ENDPOINT } from '../admin/stop-check.ts'
-import { TOPIC_ENDPOINTS } from './topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
-import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
-import { GROUP_ENDPOINTS } from './groups.ts'
-import { LAG_ENDPOINT } from '../groups/lag.ts'
-import { ACTION_ENDPOINTS } from '../groups/record-actions.ts'
-import { GROUP_RECORD_ENDPOINTS } from './group-records.ts'
-import { SEEK_ENDPOINT } from '../groups/seek.ts'
+import { asyncapiDocument } from '../docs/asyncapi.ts'
+import { openapiDocument, toYaml } from '../docs/document.ts'
 import { WORKER_ENDPOINTS } from '../groups/worker-endpoints.ts'
 import { PRODUCE_ENDPOINTS } from '../produce/endpoints.ts'
 import { READ_ENDPOINTS } from '../read/endpoints.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
-import { asyncapiDocument } from '../docs/asyncapi.ts'
-import { openapiDocument, toYaml } from '../docs/document.ts'
+import { BROKER_ENDPOINTS } from './brokers.ts'
+import { CLUSTER_ENDPOINTS } from './cluster.ts'
+import { CONSOLE_ENDPOINTS } from './console.ts'
+import { CREDENTIAL_ENDPOINTS } from './credentials.ts'
+import { GROUP_RECORD_ENDPOINTS } from './group-records.ts'
+import { GROUP_STATUS_ENDPOINTS } from './group-status.ts'
+import { GROUP_ENDPOINTS } from './groups.ts'
+import { ISSUER_ENDPOINTS } from './issuers.ts'
+import { KEY_ENDPOINTS } from './keys.ts'
+import { OPERATION_ENDPOINTS } from './operations.ts'
 import { PAGE_ENDPOINTS } from './pages.ts'
+import { PARTITION_ENDPOINTS } from './partitions.ts'
+import { PROBE_ENDPOINTS } from './probes.ts'
+import { STATISTICS_ENDPOINTS } from './statistics.ts'
+import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
+import { TOPIC_ENDPOINTS } from './topics.ts'
 
 // Each document is built on first use.
 let openapi: Record<string, unknown> | undefined
@@ -37,27 +33,22 @@ let yaml: string | undefined
 
 /** All endpoints of the gateway, in the order of the OpenAPI document. */
 export const ENDPOINTS: readonly Endpoint[] = [
+  LIST_TOPICS_ENDPOINT,
   ...TOPIC_ENDPOINTS,
   ...PRODUCE_ENDPOINTS,
   ...READ_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
   ...WORKER_ENDPOINTS,
+  ...GROUP_STATUS_ENDPOINTS,
   ...GROUP_ENDPOINTS,
-  LAG_ENDPOINT,
-  SEEK_ENDPOINT,
   ...GROUP_RECORD_ENDPOINTS,
-  ...ACTION_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
-  STOP_CHECK_ENDPOINT,
-  HEALTH_ENDPOINT,
+  ...BROKER_ENDPOINTS,
+  ...PROBE_ENDPOINTS,
   ...STATISTICS_ENDPOINTS,
-  CLUSTER_EVENTS_ENDPOINT,
-  KILL_ENDPOINT,
   ...OPERATION_ENDPOINTS,
-  ...CLUSTER_CHANGE_ENDPOINTS,
-  ...CALLER_ENDPOINTS,
-  ...BROWSER_ENDPOINTS,
+  ...CREDENTIAL_ENDPOINTS,
   ...KEY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
   endpoint({

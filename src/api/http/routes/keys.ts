@@ -1,16 +1,46 @@
 import { z } from '@hono/zod-openapi'
 
+import { SynodError } from '../../../base/errors.ts'
+import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../services/access/grants.ts'
 import { KEY_ID, type Key } from '../../../services/access/keys.ts'
 import type { Propagated } from '../../../services/access/port.ts'
-import { ANONYMOUS, authorOf, KEY_NAME } from '../../../services/access/principal.ts'
-import { SynodError } from '../../../base/errors.ts'
-import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
+import { ANONYMOUS, authorOf, KEY_NAME, type Limits } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
-import { listSchema, time } from '../api/schemas.ts'
+import { bounded, brokerIdSchema, count, givenTime, listSchema, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from '../access/schemas.ts'
+
+export function grantsSchema(description: string) {
+  const grant = z.string().regex(GRANT, GRANT_HINT.replace(/^A/, 'a').slice(0, -1))
+  return bounded(z.array(grant).max(GRANTS_MAX)).openapi({ description, example: ['read:orders-*'] })
+}
+
+const LIMIT_TEXTS: Readonly<Record<keyof Limits, string>> = {
+  requestsPerSecond: 'Requests per second, at each broker.',
+  produceBytesPerSecond: 'Produced bytes per second, at each broker.',
+  readBytesPerSecond: 'Read bytes per second, at each broker.',
+  streams: 'Open WebSockets, streams and ingests, at each broker.',
+  partitions: 'Partitions that the principal has created, in all existing topics.',
+}
+
+function limitsShape<Value extends z.ZodType>(value: (limit: z.ZodNumber) => Value) {
+  const fields = Object.entries(LIMIT_TEXTS).map(([name, text]) => [name, value(count(text, { min: 1 }))])
+  return Object.fromEntries(fields) as Record<keyof Limits, Value>
+}
+
+export const limitsSchema = z
+  .strictObject(limitsShape((limit) => limit.optional()))
+  .openapi('Limits', { description: 'An omitted limit means unlimited.' })
+
+const limitsChangeSchema = z
+  .strictObject(limitsShape((limit) => limit.nullable().optional()))
+  .openapi('LimitsChange', { description: 'Omitted limits are unchanged. `null` removes a limit.' })
+
+export const brokersBehind = z
+  .array(brokerIdSchema('The id of a broker.'))
+  .describe('The change holds at all brokers except these, which are down or did not confirm it in time.')
 
 const keyId = z.string().regex(KEY_ID).openapi({
   description: 'The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.',
@@ -48,7 +78,7 @@ const keySpecSchema = z
     name,
     grants,
     limits: limitsSchema.optional(),
-    expiresAt: time('When the key expires. Default: never.').optional(),
+    expiresAt: givenTime('When the key expires. Default: never.').optional(),
   })
   .openapi('KeySpec')
 const keyChangeSchema = z
@@ -56,7 +86,7 @@ const keyChangeSchema = z
     name: name.optional(),
     grants: grantsSchema('Replaces all grants.').optional(),
     limits: limitsChangeSchema.optional(),
-    expiresAt: time('When the key expires. `null` means never.').nullable().optional(),
+    expiresAt: givenTime('When the key expires. `null` means never.').nullable().optional(),
   })
   .openapi('KeyChange')
 
@@ -82,7 +112,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
-      const expiresAtMs = expiresAt === undefined ? undefined : expiryOf(expiresAt)
+      const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
       const created = await c.env.ports.access.createKey(
         { ...spec, limits, expiresAtMs },
         authorOf(c.env.principal),
@@ -169,7 +199,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
       const { expiresAt, ...change } = c.req.valid('json')
-      const expiresAtMs = typeof expiresAt === 'string' ? expiryOf(expiresAt) : expiresAt
+      const expiresAtMs = typeof expiresAt === 'string' ? parseTimestamp(expiresAt) : expiresAt
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const by = authorOf(c.env.principal)
       const altered = await c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by)
@@ -209,16 +239,4 @@ function keyJson({ id, name, grants, limits, createdAtMs, expiresAtMs }: Key) {
 
 function changedKeyJson({ value, brokersBehind }: Propagated<Key>) {
   return { ...keyJson(value), brokersBehind: brokersBehind.map(String) }
-}
-
-function expiryOf(text: string): number {
-  const expiresAtMs = parseTimestamp(text)
-  if (expiresAtMs !== undefined) return expiresAtMs
-  throw new SynodError(
-    'invalid-field',
-    `'expiresAt' is not a time from 1970 to 9999: '${text.slice(0, 80)}'.`,
-    {
-      hint: 'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
-    },
-  )
 }

@@ -1,14 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
-import { authorOf } from '../../../services/access/principal.ts'
 import { SynodError, type ErrorCode } from '../../../base/errors.ts'
-import { brokerId, type BrokerId } from '../../../base/ids.ts'
-import type { Operation } from '../../../services/metadata/port/operation.ts'
-import { operationListSchema, operationSchema, replicasSchema } from '../api/cluster-schemas.ts'
+import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
+import { authorOf } from '../../../services/access/principal.ts'
+import { recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
+import { operationJson, operationSchema } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { operationJson } from '../api/operation-json.ts'
-import { brokerParams, integerParameter, partitionParams } from '../api/parameters.ts'
+import { integerParameter, partitionParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../api/responses.ts'
+import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
 import { findTopicPartition } from './partitions.ts'
 
 const LIST_LIMIT = 100
@@ -21,19 +21,82 @@ export const started = {
     Location: z.string().openapi({ description: 'The URL of the operation.', example: '/v1/operations/op7' }),
   }),
 }
-const LEAVING_CODES = [
-  'not-found',
-  'reassignment-in-progress',
-  'would-lose-quorum',
-  'not-enough-brokers',
-  ...UNREACHABLE,
-] as const
 const operationParams = z.object({
   operation: z
     .string()
     .regex(/^op\d{1,10}$/)
     .openapi({ description: 'The id of an operation.', example: 'op7' }),
 })
+
+const operationListSchema = z
+  .object({ items: z.array(operationSchema).describe('Newest first.') })
+  .openapi('OperationList')
+
+const replicasSchema = z
+  .strictObject({
+    brokers: bounded(
+      z
+        .array(
+          z
+            .string()
+            .regex(/^\d{1,5}$/)
+            .openapi({ description: 'The id of a broker.', example: '1' }),
+        )
+        .min(1)
+        .max(7),
+    ).describe('The brokers that should hold the partition, preferred leader first.'),
+  })
+  .openapi('Replicas')
+
+const topicName = z.string().openapi({ description: 'The topic, which may be internal.', example: 'orders' })
+const brokers = (description: string) => z.array(brokerIdSchema('A broker.')).describe(description)
+
+const rebalanceSchema = z
+  .object({
+    moves: z.array(
+      z.object({
+        topic: topicName,
+        partition: partitionNumber,
+        from: brokers('The replicas now, preferred leader first.'),
+        to: brokers('The replicas afterwards, preferred leader first.'),
+      }),
+    ),
+  })
+  .openapi('RebalancePlan')
+
+const recoveryRequestSchema = z
+  .strictObject({
+    dryRun: z.boolean().describe('Only shows what a recovery would do.'),
+    lost: bounded(z.array(z.string().regex(/^\d{1,5}$/)).max(BROKERS_PER_CLUSTER_MAX))
+      .optional()
+      .describe('The ids of exactly the brokers that are lost. Only a dry run may omit them.'),
+  })
+  .openapi('RecoveryRequest')
+
+const copyShape = {
+  voters: brokers('The voters, of which no majority is left.'),
+  broker: brokerIdSchema('The broker that continues.'),
+  copy: z
+    .enum(['kept', 'none', 'damaged'])
+    .describe('`none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.'),
+  nextOffset: count('Records below this offset are kept. Later ones may be lost.').optional(),
+  undecidedCount: count('Log entries that are kept although they may never have been acknowledged.'),
+}
+
+const recoverySchema = z
+  .object({
+    lost: brokers('The brokers that do not respond, or have lost their store.'),
+    metadata: z.object(copyShape).optional().describe('Omitted if the metadata has a majority.'),
+    partitions: z
+      .array(z.object({ topic: topicName, partition: partitionNumber, ...copyShape }))
+      .describe('The partitions without a majority.'),
+    healthyCount: count('The number of partitions that have a majority. They lose nothing.'),
+    operation: z
+      .string()
+      .optional()
+      .describe('The operation that records the recovery. Omitted in a dry run.'),
+  })
+  .openapi('Recovery')
 
 /** Long-running changes. Each request returns at once, with an operation that shows the progress. */
 export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
@@ -69,97 +132,6 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       const target = c.req.valid('json').brokers.map((id) => namedBroker(id, 'not-enough-brokers'))
       const operation = await operations.moveReplicas(topic, partition, target, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'delete',
-      path: '/v1/brokers/{broker}',
-      operationId: 'removeBroker',
-      tags: ['operations'],
-      access: 'operate',
-      summary: 'Remove a broker from the cluster',
-      description:
-        'Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs ' +
-        '`force`: its partitions recover from their other replicas, which requires a live majority of each. If no ' +
-        'spare broker exists, they have fewer replicas until one joins.',
-      request: {
-        params: brokerParams,
-        query: z.object({
-          force: z
-            .enum(['true', 'false'])
-            .optional()
-            .describe('Confirms that the broker is permanently lost.'),
-        }),
-      },
-      responses: { 202: started },
-      problems: LEAVING_CODES,
-    },
-    handle: async (c) => {
-      const broker = namedBroker(c.req.valid('param').broker)
-      const isForced = c.req.valid('query').force === 'true'
-      const operation = await c.env.ports.operations.remove(broker, isForced, authorOf(c.env.principal))
-      return c.json(operationJson(operation), 202, locationOf(operation))
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'post',
-      path: '/v1/brokers/{broker}/drain',
-      operationId: 'drainBroker',
-      tags: ['operations'],
-      access: 'operate',
-      summary: 'Move all replicas off a broker',
-      description:
-        'The broker remains a member but receives no new replicas. You can then shut it down permanently or ' +
-        'return it to service. The request is rejected if the other brokers cannot take its replicas.',
-      request: { params: brokerParams },
-      responses: { 202: started },
-      problems: LEAVING_CODES,
-    },
-    handle: async (c) => {
-      const broker = namedBroker(c.req.valid('param').broker)
-      const operation = await c.env.ports.operations.drain(broker, authorOf(c.env.principal))
-      return c.json(operationJson(operation), 202, locationOf(operation))
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'delete',
-      path: '/v1/brokers/{broker}/drain',
-      operationId: 'undrainBroker',
-      tags: ['operations'],
-      access: 'operate',
-      summary: 'Return a drained broker to service',
-      description: 'Allows new replicas on the broker again. Does nothing if the broker is not drained.',
-      request: { params: brokerParams },
-      responses: { 204: { description: 'The broker can hold replicas again.' } },
-      problems: ['not-found', 'reassignment-in-progress', ...UNREACHABLE],
-    },
-    handle: async (c) => {
-      await c.env.ports.operations.activate(
-        namedBroker(c.req.valid('param').broker),
-        authorOf(c.env.principal),
-      )
-      return c.body(null, 204)
-    },
-  }),
-  endpoint({
-    route: {
-      method: 'post',
-      path: '/v1/cluster/upgrade',
-      operationId: 'finishUpgrade',
-      tags: ['cluster'],
-      access: 'operate',
-      summary: 'Finish an upgrade',
-      description:
-        'Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.',
-      responses: { 204: { description: 'The cluster uses that level.' } },
-      problems: ['upgrade-unfinished', ...UNREACHABLE],
-    },
-    handle: async (c) => {
-      await c.env.ports.operations.finishUpgrade(authorOf(c.env.principal))
-      return c.body(null, 204)
     },
   }),
   endpoint({
@@ -235,6 +207,70 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.json(operationJson(operation), 200)
     },
   }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/cluster/rebalance',
+      operationId: 'planRebalance',
+      tags: ['operations'],
+      access: 'operate',
+      summary: 'Show what a rebalance would move',
+      description: 'A dry run. The list is empty if the cluster is balanced.',
+      responses: { 200: jsonResponse('The moves.', rebalanceSchema) },
+      problems: ['not-enough-brokers', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const moves = await c.env.ports.operations.planRebalance()
+      const texts = moves.map((move) => ({ ...move, from: move.from.map(String), to: move.to.map(String) }))
+      return c.json({ moves: texts }, 200)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/cluster/rebalance',
+      operationId: 'rebalance',
+      tags: ['operations'],
+      access: 'operate',
+      summary: 'Spread replicas and leaders evenly',
+      description:
+        'Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the ' +
+        'preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile.',
+      responses: { 202: started },
+      problems: ['not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const operation = await c.env.ports.operations.rebalance(authorOf(c.env.principal))
+      return c.json(operationJson(operation), 202, locationOf(operation))
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/cluster/recovery',
+      operationId: 'recoverCluster',
+      tags: ['operations'],
+      access: 'admin',
+      summary: 'Recover from a permanently lost majority',
+      description:
+        'Each partition without a majority, and the metadata if it has none, continues with its best surviving ' +
+        'copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are ' +
+        'removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work.',
+      request: { body: { content: json(recoveryRequestSchema, { dryRun: true }), required: true } },
+      responses: { 200: jsonResponse('What was recovered, or would be.', recoverySchema) },
+      problems: [...INVALID_BODY, 'would-lose-quorum', 'replica-damaged', ...UNREACHABLE],
+    },
+    handle: async (c) => {
+      const { dryRun: isDryRun, lost: named } = c.req.valid('json')
+      if (!isDryRun && named === undefined)
+        throw new SynodError('invalid-field', "A recovery needs 'lost', the ids of the lost brokers.", {
+          hint: 'A dry run lists them.',
+        })
+      const lost = named?.map((id) => namedBroker(id, 'invalid-field'))
+      const recovery = await c.env.ports.operations.recover({ isDryRun, lost, by: c.env.principal.name })
+      return c.json(recoveryJson(recovery), 200)
+    },
+  }),
 ]
 
 export function locationOf({ id }: Operation) {
@@ -242,8 +278,12 @@ export function locationOf({ id }: Operation) {
 }
 
 /** Throws `code` if the number is not a valid broker id. */
-export function namedBroker(text: string, code: ErrorCode = 'not-found'): BrokerId {
+export function namedBroker(text: string, code?: ErrorCode): BrokerId {
   const id = Number(text)
   if (id >= 1 && id <= BROKER_ID_MAX) return brokerId(id)
-  throw new SynodError(code, `There is no broker '${text}'.`, { hint: 'List them with GET /v1/brokers.' })
+  throw noSuchBroker(text, code)
+}
+
+export function noSuchBroker(id: string, code: ErrorCode = 'not-found'): SynodError {
+  return new SynodError(code, `There is no broker '${id}'.`, { hint: 'List them with GET /v1/brokers.' })
 }

@@ -4,11 +4,20 @@ import { etag } from 'hono/etag'
 import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { CONSOLE_PATH, pageRoute } from '../console/endpoints.ts'
-import { builtFile, builtFileNames, unzipped } from '../console/files.ts'
-import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from './console.ts'
 import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, hintUrl, type RequestContext } from '../server/context.ts'
+import {
+  builtFile,
+  builtFileNames,
+  CONSOLE_PATH,
+  escapeHtml,
+  pagePolicy,
+  pageRoute,
+  sendBuiltFile,
+  servedOf,
+  unzipped,
+  withRelativeLinks,
+} from './console.ts'
 
 type PageType = (typeof PAGE_TYPES)[number]
 
@@ -18,33 +27,33 @@ const PLACEHOLDERS = /\{served\}|\{clusterName\}|(?:http|ws):\/\/\{broker\}/g
 /** The Host header is part of the address, so a caller chooses its characters. */
 const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
   'text/markdown': (text) => text,
-  'text/html': (text) => text.replaceAll(/["&<>]/g, (character) => `&#${character.charCodeAt(0)};`),
+  'text/html': escapeHtml,
   'application/json': (text) => JSON.stringify(text).slice(1, -1),
 }
 /** Browsers send fewer than ten. Further ones are ignored. */
 const RANGES_MAX = 32
+/** What the pages below each path are about. */
+const NOUNS: ReadonlyMap<string, string> = new Map([
+  ['/docs', 'page'],
+  ['/docs/api', 'operation'],
+  ['/problems', 'error code'],
+])
 
 /** The pages for people. They are hidden from the OpenAPI document, because generated clients do not need them. */
 export const PAGE_ENDPOINTS: readonly Endpoint[] = [
-  page('/'),
-  page('/docs'),
-  {
+  endpoint({
     route: pageRoute(SEARCH_FILE),
-    handle: async (request, response, context) =>
-      sendBuiltFile(request, response, context, { name: SEARCH_FILE, gzipped: required(SEARCH_FILE) }),
-  },
-  page('/docs/api'),
-  page('/docs/{page}', (name) => pathBelow('/docs', name, 'page')),
-  page('/docs/api/{operation}', (name) => pathBelow('/docs/api', name, 'operation')),
-  page('/problems'),
-  page('/problems/{code}', (name) => pathBelow('/problems', name, 'error code')),
+    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(SEARCH_FILE)),
+  }),
+  ...['/', '/docs/*', '/problems/*'].map(page),
 ]
 
-function page(route: string, pathOf: (name: string) => string = () => route): Endpoint {
+function page(route: string): Endpoint {
   return endpoint({
-    route: { ...pageRoute(route), middleware: etag(), responses: { 200: { description: 'The page.' } } },
+    route: { ...pageRoute(route), middleware: etag() },
     handle: (c) => {
-      const path = pathOf(c.env.params[0] ?? '')
+      const { path } = c.env
+      if (builtFile(pageFile('text/html', path)) === undefined) throw missingPage(path)
       const type = preferredType(c.req.header('accept'), PAGE_TYPES)
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
         return c.redirect(`.${CONSOLE_PATH}`)
@@ -61,15 +70,18 @@ function page(route: string, pathOf: (name: string) => string = () => route): En
   })
 }
 
-/** The path of the page with this name. Errors: 'not-found', with a similar name if there is one. */
-function pathBelow(parent: string, name: string, noun: string): string {
+/** Suggests a similar name if there is one. */
+function missingPage(path: string): SynodError {
+  const parent = path.slice(0, path.lastIndexOf('/'))
+  const name = path.slice(parent.length + 1)
+  const noun = NOUNS.get(parent)
+  if (noun === undefined) return new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)
   const prefix = pageFile('text/html', `${parent}/`)
   const names = builtFileNames()
     .filter((file) => file.startsWith(prefix) && !file.includes('/', prefix.length))
     .map((file) => file.slice(prefix.length))
-  if (names.includes(name)) return `${parent}/${name}`
   const suggestion = suggestName(name.replace(/\.md$/, ''), names)
-  throw new SynodError('not-found', `There is no ${noun} '${name.slice(0, 80)}'.`, {
+  return new SynodError('not-found', `There is no ${noun} '${name.slice(0, 80)}'.`, {
     hint:
       suggestion === undefined ? `See ${parent} for all ${noun}s.` : `Did you mean ${parent}/${suggestion}?`,
   })

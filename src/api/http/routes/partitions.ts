@@ -1,9 +1,13 @@
 import { z } from '@hono/zod-openapi'
 
 import type { BrokerId } from '../../../base/ids.ts'
-import { paxosSchema } from '../api/cluster-schemas.ts'
+import { inSyncNeeded } from '../../../base/majority.ts'
+import type { PaxosState } from '../../../base/status.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
+import { integerParameter, linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
 import {
   INVALID_BODY,
   json,
@@ -12,14 +16,103 @@ import {
   redirectResponse,
   UNREACHABLE,
 } from '../api/responses.ts'
-import { leaderMoveSchema, offsetsSchema, trimmedSchema, trimSchema } from '../api/schemas.ts'
-import { feedEndpoint } from './feeds.ts'
-import { PAXOS_FEED, slotSchema } from '../feeds/paxos-feed.ts'
+import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
+import { PAXOS_FEED, SLOT_DESCRIPTION, SLOTS } from '../feeds/paxos-feed.ts'
 import { findTarget } from '../follow/target.ts'
+import { timeText } from '../records/timestamp.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
-import { paxosJson } from '../admin/to-json.ts'
+import { feedEndpoint } from './feeds.ts'
+
+const offsetsSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    earliest: count('The first retained offset.'),
+    latest: count('The offset that the next record gets.'),
+    offset: count('The offset that `at` resolves to. Omitted without `at`.').optional(),
+  })
+  .openapi('Offsets')
+const leaderMoveSchema = z
+  .strictObject({
+    broker: z
+      .string()
+      .regex(/^[1-9]\d{0,4}$/)
+      .openapi({ description: 'The new leader. It must hold a replica.', example: '2' }),
+  })
+  .openapi('LeaderMove')
+
+const trimSchema = z
+  .strictObject({
+    beforeOffset: count('The first offset to keep. At most the high watermark.'),
+  })
+  .openapi('Trim')
+
+const trimmedSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    logStart: count('The first retained offset.'),
+  })
+  .openapi('Trimmed')
+
+const replicaSchema = z
+  .object({
+    broker: brokerIdSchema('The broker that holds the replica.'),
+    acceptedSlot: count('The last slot that the replica accepted.'),
+    lagMs: count('The lag behind the leader, in milliseconds.'),
+    lagSlots: count('The lag behind the leader, in log entries.'),
+    inSync: z.boolean(),
+    state: z.enum(['leader', 'synced', 'preparing', 'syncing', 'learner', 'unreachable']),
+  })
+  .openapi('Replica')
+
+const leadershipSchema = z
+  .object({ ...leadershipShape, since: time('When it was elected.') })
+  .openapi('Leadership')
+
+const slotRunSchema = z
+  .object({
+    firstSlot: count('The first of these slots.'),
+    lastSlot: count('The last of these slots.'),
+    ballot: z.string().describe('The ballot in which they were proposed.'),
+    proposer: brokerIdSchema('The leader of that ballot.'),
+  })
+  .openapi('SlotRun')
+
+export const paxosSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    answeredBy: brokerIdSchema('The broker that reported this state.'),
+    ballot: z.string().describe('The current ballot.'),
+    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
+    role: z.enum(['leader', 'candidate', 'follower', 'retired']),
+    promised: z.string().describe('The highest ballot promised.'),
+    accepted: z.string().describe('The ballot of the last accepted entry.'),
+    acceptedSlot: count('The last slot accepted.'),
+    chosen: count('The highest slot known to be chosen.'),
+    highWatermark: count('The first offset that is not yet readable.'),
+    replicas: z.array(replicaSchema),
+    voters: z.array(brokerIdSchema('A broker whose replica votes.')).describe('A majority of them decides.'),
+    inSyncNeeded: count(
+      'Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.',
+    ),
+    maxLagMs: count('A replica that lags by more milliseconds is not in sync.'),
+    maxLagSlots: count('A replica that lags by more slots is not in sync.'),
+    leaderships: z
+      .array(leadershipSchema)
+      .describe('The last 16 elections that running brokers have seen, newest first.'),
+    logEnd: z
+      .array(slotRunSchema)
+      .describe(
+        'The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.',
+      ),
+  })
+  .openapi('Paxos')
+
+const slot = integerParameter(SLOT_DESCRIPTION, SLOTS)
 
 export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
@@ -115,7 +208,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       'Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one ' +
       'slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and ' +
       'catch-up, and about one slot per second. It never contains the contents of records.',
-    request: { params: partitionParams, query: z.object({ slot: slotSchema, ticket }) },
+    request: { params: partitionParams, query: z.object({ slot, ticket }) },
     problems: [...PARTITION_MISSING, 'no-leader', 'draining'],
   }),
   endpoint({
@@ -194,4 +287,38 @@ export async function findTopicPartition(
 ) {
   const topic = await findTopic(context, params.topic)
   return { topic, partition: findPartition(topic, params.partition) }
+}
+
+function paxosJson(
+  topic: Topic,
+  partition: number,
+  state: PaxosState & RecentPast,
+): z.infer<typeof paxosSchema> {
+  return {
+    topic: topic.name,
+    partition,
+    answeredBy: String(state.answeredBy),
+    ballot: state.ballot,
+    leader: state.leader?.toString(),
+    role: state.role,
+    promised: state.promised,
+    accepted: state.accepted,
+    acceptedSlot: state.acceptedSlot,
+    chosen: state.chosen,
+    highWatermark: state.highWatermark,
+    replicas: state.replicas.map((replica) => ({
+      ...replica,
+      broker: String(replica.broker),
+      lagMs: Math.round(replica.lagMs),
+    })),
+    voters: state.voters.map(({ broker }) => String(broker)),
+    inSyncNeeded: inSyncNeeded(state.voters.length || 1, topic.config.minInSync),
+    maxLagMs: topic.config.maxLagMs,
+    maxLagSlots: topic.config.maxLagSlots,
+    leaderships: state.leaderships.map((leadership) => ({
+      ...leadershipJson(leadership),
+      since: timeText(leadership.sinceMs),
+    })),
+    logEnd: state.logEnd.map((run) => ({ ...run, proposer: run.ballot.split('.')[2]! })),
+  }
 }

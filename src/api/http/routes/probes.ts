@@ -1,4 +1,10 @@
+import { z } from '@hono/zod-openapi'
+
 import type { Health } from '../../../base/status.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
+import { jsonResponse, textResponse } from '../api/responses.ts'
+import { RequestCaller } from '../server/caller.ts'
 
 interface Verdict {
   readonly isOk: boolean
@@ -17,10 +23,96 @@ const CHECKS = {
   '/startupz': ({ started, reason }) => ({ isOk: started, reason }),
 } satisfies Record<string, (health: Health, isClosing: boolean) => Verdict>
 
-export type ProbePath = keyof typeof CHECKS
+type ProbePath = keyof typeof CHECKS
 
-export function isProbePath(path: string): path is ProbePath {
-  return Object.hasOwn(CHECKS, path)
+export const PROBE_PATHS = Object.keys(CHECKS) as ProbePath[]
+
+const healthSchema = z
+  .object({
+    status: z.enum(['ok', 'unavailable']),
+    reason: z.string().optional().describe('Why the broker is unavailable.'),
+    clockWarning: z
+      .string()
+      .optional()
+      .describe('Only from `/readyz`: a current or recent problem with the broker’s clock.'),
+  })
+  .openapi('Health')
+
+export const PROBE_ENDPOINTS: readonly Endpoint[] = [
+  probe({
+    path: '/livez',
+    operationId: 'getLive',
+    summary: 'Check whether the broker is alive',
+    description: 'The liveness probe. A slow or isolated broker still counts as alive.',
+  }),
+  probe({
+    path: '/readyz',
+    operationId: 'getReady',
+    summary: 'Check whether the broker accepts requests',
+    description:
+      'The readiness probe. It passes if the broker has recovered, has reached a controller, and is not ' +
+      'shutting down. It still passes without a majority, because reads continue.',
+  }),
+  probe({
+    path: '/writez',
+    operationId: 'getWritable',
+    summary: 'Check whether the broker can store records',
+    description:
+      'The probe for load balancers. It passes if the broker is ready, has working links to a majority whose ' +
+      'disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.',
+  }),
+  probe({
+    path: '/startupz',
+    operationId: 'getStarted',
+    summary: 'Check whether the broker has started',
+    description:
+      'The startup probe. It fails while the broker recovers its data from disk, which can take a while.',
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/metrics',
+      operationId: 'getMetrics',
+      tags: ['management'],
+      access: 'observe',
+      summary: 'Show metrics in the Prometheus text format',
+      description: 'Returns the counters, gauges and histograms of this broker only.',
+      responses: { 200: textResponse('The metrics.', 'text/plain') },
+    },
+    handle: async (c) => c.text(await c.env.options.metrics(), 200),
+  }),
+]
+
+interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
+  readonly path: ProbePath
+}
+
+function probe(route: Probe): Endpoint {
+  const headers = z.object({
+    'Synod-Cluster': z.string().describe('The id of the broker’s cluster. Empty until it has joined one.'),
+  })
+  return endpoint({
+    route: {
+      ...route,
+      method: 'get',
+      tags: ['management'],
+      access: 'public',
+      responses: {
+        200: { ...jsonResponse('The check passed.', healthSchema), headers },
+        503: { ...jsonResponse('The check failed. See `reason`.', healthSchema), headers },
+      },
+    },
+    handle: (c) => {
+      // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
+      const isShown =
+        new RequestCaller(c.env.incoming, c.env.address).isLocal || permits(c.env.principal.grants, 'observe')
+      const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
+        isClosing: c.env.closing.aborted,
+        isShown,
+      })
+      return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })
+    },
+  })
 }
 
 /** The same on the public and on the management port. `isShown`: the caller may see the reasons. */

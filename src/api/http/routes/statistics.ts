@@ -1,17 +1,24 @@
 import { z } from '@hono/zod-openapi'
 
-import { permits } from '../../../services/access/requirements.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { Rates } from '../../../services/insight/port/statistics.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import type { Rates } from '../../../services/insight/port/statistics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
-import { histogramSchema, ratesSchema } from '../api/statistics-schemas.ts'
+import {
+  count,
+  currentRate,
+  decimal,
+  EXPECTED_TIME,
+  partitionNumber,
+  rateJson,
+  time,
+} from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { findTopic, namedPartition } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { rateJson } from '../admin/to-json.ts'
 import { sortedTopics, visibleTopics } from './topic-list.ts'
 
 const MINUTES = { min: 1, max: 15, default: 15 }
@@ -42,7 +49,16 @@ const ratesQuery = z.object({
 })
 
 function timeParameter(description: string, example: string) {
-  return z.string().max(40).optional().openapi({ description, format: 'date-time', example })
+  return (
+    z
+      .string()
+      .max(40)
+      // A '+' that was not percent-encoded arrives as a space.
+      .transform((text) => parseTimestamp(text.replace(' ', '+')))
+      .refine((timeMs) => timeMs !== undefined, EXPECTED_TIME)
+      .optional()
+      .openapi({ description, format: 'date-time', example })
+  )
 }
 
 const histogramQuery = z.object({
@@ -60,6 +76,39 @@ const histogramQuery = z.object({
   ),
   partition: integerParameter('Count only this partition.', { min: 0, max: 99_999 }),
 })
+
+const seriesSchema = z
+  .object({
+    name: z.string().describe('The id of the broker, or the name of the topic.'),
+    current: currentRate,
+    values: z.array(decimal('Records per second.')).describe('One value per complete step, oldest first.'),
+  })
+  .openapi('RateSeries')
+
+const ratesSchema = z
+  .object({
+    from: time('The start of the first step.'),
+    to: time('The end of the last step, at most one step ago.'),
+    stepMs: count('The length of a step.'),
+    completeFrom: time(
+      'Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.',
+    ),
+    missingPartitions: count('Partitions that are not counted, because none of their replicas responded.'),
+    series: z.array(seriesSchema),
+  })
+  .openapi('Rates')
+
+const histogramSchema = z
+  .object({
+    from: time('The start of the first bucket.'),
+    to: time('The exclusive end of the last bucket, which may be shorter than the others.'),
+    bucketMs: count('The length of a bucket.'),
+    counts: z.array(count('The number of records.')).describe('One count per bucket, oldest first.'),
+    missingPartitions: z
+      .array(partitionNumber)
+      .describe('Partitions that are not counted, because none of their replicas responded.'),
+  })
+  .openapi('Histogram')
 
 export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
@@ -83,23 +132,12 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const rates = await c.env.queues.statistics.run(c.env.meter.holder, () =>
         statistics.rates(topics, { by, minutes }),
       )
-      if (by === 'topic')
-        return c.json(
-          ratesJson(
-            rates,
-            topics.map(({ name }) => name),
-          ),
-          200,
-        )
       // A broker that was just removed still has its part in the history.
-      const brokers = new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
-      return c.json(
-        ratesJson(
-          rates,
-          [...brokers].sort((a, b) => Number(a) - Number(b)),
-        ),
-        200,
-      )
+      const brokers = () =>
+        new Set([...cluster.brokers().map(({ id }) => String(id)), ...rates.series.keys()])
+      const series =
+        by === 'topic' ? topics.map(({ name }) => name) : [...brokers()].sort((a, b) => Number(a) - Number(b))
+      return c.json(ratesJson(rates, series), 200)
     },
   }),
   endpoint({
@@ -119,11 +157,15 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { from, to, buckets = BUCKETS.default, partition } = c.req.valid('query')
-      const range = parseRange(from, to)
+      if (from !== undefined && to !== undefined && from > to)
+        throw new SynodError(
+          'invalid-parameter',
+          `'from' (${timeText(from)}) is later than 'to' (${timeText(to)}).`,
+        )
       const topic = await findTopic(c.env, c.req.valid('param').topic)
       if (partition !== undefined) namedPartition(topic, partition)
       else c.env.meter.payPartitions(topic.partitions.length)
-      const query = { ...range, partition, bucketsMax: buckets }
+      const query = { fromMs: from, toMs: to, partition, bucketsMax: buckets }
       const { fromMs, toMs, bucketMs, ...lists } = await c.env.queues.statistics.run(c.env.meter.holder, () =>
         c.env.ports.statistics.histogram(topic, query),
       )
@@ -166,25 +208,4 @@ function ratesJson(rates: Rates, names: readonly string[]): z.infer<typeof rates
       return { name, current: rateJson(current), values: [...values] }
     }),
   }
-}
-
-function parseRange(from: string | undefined, to: string | undefined) {
-  const [fromMs, toMs] = [parseTime('from', from), parseTime('to', to)]
-  if (fromMs !== undefined && toMs !== undefined && fromMs > toMs)
-    throw new SynodError('invalid-parameter', `'from' (${from}) is later than 'to' (${to}).`)
-  return { fromMs, toMs }
-}
-
-function parseTime(name: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined
-  // A '+' that was not percent-encoded arrives as a space.
-  const timeMs = parseTimestamp(text.replace(' ', '+'))
-  if (timeMs !== undefined) return timeMs
-  throw new SynodError(
-    'invalid-parameter',
-    `'${name}' is invalid: '${text}' is not a time from 1970 to 9999.`,
-    {
-      hint: 'Write it like 2026-01-31T12:00:00Z.',
-    },
-  )
 }

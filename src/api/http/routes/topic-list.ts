@@ -1,16 +1,25 @@
 import { z } from '@hono/zod-openapi'
 
+import { replicationFactorOf, TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
 import { patternsOf } from '../../../services/access/grants.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
-import { TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { booleanParameter } from '../api/parameters.ts'
 import { jsonResponse } from '../api/responses.ts'
-import { topicListSchema } from '../api/statistics-schemas.ts'
+import {
+  brokerIdSchema,
+  count,
+  currentRate,
+  listSchema,
+  rateJson,
+  time,
+  topicNameSchema,
+} from '../api/schemas.ts'
+import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
-import { rateJson, topicSummaryJson } from '../admin/to-json.ts'
+import { topicConfigSchema } from './topics.ts'
 
 /** The value by which each order sorts, largest first. Topics with equal values are sorted by name. */
 const ORDERS = {
@@ -41,6 +50,47 @@ const topicListQuery = listQuery.extend({
     }),
   stats: booleanParameter('`true` adds `stats` to each topic, and `totals` to the page.', 'false'),
 })
+
+const sums = {
+  records: count('The number of retained records.'),
+  sizeBytes: count('The size of one replica of each partition.'),
+  recordsPerSecond: currentRate,
+}
+
+const topicStatsSchema = z
+  .object({
+    leaders: z
+      .array(brokerIdSchema('A broker.').nullable())
+      .describe('The leader of each partition, or null if none is known.'),
+    ...z.object(sums).partial().shape,
+  })
+  .openapi('TopicStats', {
+    description: 'Only with `stats=true`. The sums are omitted if no replica of some partition responds.',
+  })
+
+const topicTotalsSchema = z
+  .object({
+    topics: count('The number of topics.'),
+    partitions: count('The number of their partitions.'),
+    missingPartitions: count('Partitions that the sums omit, because none of their replicas responded.'),
+    ...sums,
+  })
+  .openapi('TopicTotals', { description: 'Only with `stats=true`. Covers the topics of all pages.' })
+
+const topicSummarySchema = z.object({
+  name: topicNameSchema,
+  id: z.string(),
+  partitionCount: count('The number of partitions.', { min: 1 }),
+  replicationFactor: count('Replicas per partition.', { min: 1 }),
+  config: topicConfigSchema,
+  createdAt: time('When the topic was created.'),
+})
+
+const topicListSchema = listSchema(
+  topicSummarySchema.extend({ stats: topicStatsSchema.optional() }).openapi('TopicSummary'),
+)
+  .extend({ totals: topicTotalsSchema.optional() })
+  .openapi('TopicList')
 
 export const LIST_TOPICS_ENDPOINT = endpoint({
   route: {
@@ -140,5 +190,16 @@ function totalsJson(all: readonly TopicStats[]) {
     records: sum(({ records }) => records),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
     recordsPerSecond: rateJson(sum(({ recordsPerSecond }) => recordsPerSecond)),
+  }
+}
+
+function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchema> {
+  return {
+    name: topic.name,
+    id: topic.id,
+    partitionCount: topic.partitions.length,
+    replicationFactor: Math.max(1, ...topic.partitions.map(replicationFactorOf)),
+    config: topic.config,
+    createdAt: timeText(topic.createdAtMs),
   }
 }

@@ -1,23 +1,83 @@
 import { z } from '@hono/zod-openapi'
 
-import { authorOf } from '../../../services/access/principal.ts'
+import { topicSettings } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
+import { authorOf } from '../../../services/access/principal.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
-import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
+import {
+  brokerIdSchema,
+  configChange,
+  count,
+  partitionNumber,
+  settingsShape,
+  time,
+  topicNameSchema,
+} from '../api/schemas.ts'
+import { timeText } from '../records/timestamp.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { topicJson } from '../admin/to-json.ts'
-import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
+
+const configShape = settingsShape(topicSettings)
+export const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
+const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
+  description: 'Omitted settings keep their values, or get their defaults in a new topic.',
+})
+
+const topicSpecSchema = z
+  .strictObject({
+    partitions: count('The number of partitions. Default: 1.', { min: 1, max: 1_000 }).optional(),
+    replicationFactor: count('Replicas per partition. Default: 3, or all brokers if there are fewer.', {
+      min: 1,
+      max: 7,
+    }).optional(),
+    config: topicConfigChangeSchema.optional(),
+  })
+  .openapi('TopicSpec')
+
+const topicChangeSchema = z
+  .strictObject({
+    partitions: count(
+      'The new number of partitions, which can only grow. Keys then map to different partitions, and retries of ' +
+        'earlier requests are not deduplicated.',
+      { min: 1, max: 1_000 },
+    ).optional(),
+    config: topicConfigChangeSchema.optional(),
+  })
+  .openapi('TopicChange')
+
+const partitionSchema = z
+  .object({
+    partition: partitionNumber,
+    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
+    replicas: z.array(z.string()).describe('The brokers that hold the partition.'),
+    inSync: z
+      .array(z.string())
+      .optional()
+      .describe('The replicas that lag by at most `maxLagMs`. Omitted if unknown.'),
+    logStart: count('The first retained offset.').optional(),
+    highWatermark: count('The first offset that is not yet readable.').optional(),
+    sizeBytes: count('Bytes on the leader’s disk.').optional(),
+  })
+  .openapi('Partition')
+
+const topicSchema = z
+  .object({
+    name: topicNameSchema,
+    id: z.string().describe('Changes if the topic is deleted and created again.'),
+    partitions: z.array(partitionSchema),
+    config: topicConfigSchema,
+    createdAt: time('When the topic was created.'),
+  })
+  .openapi('Topic')
 
 const { etagHeaders, ifMatch } = conditionalHeaders('topic')
 const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
 const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
 
 export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
-  LIST_TOPICS_ENDPOINT,
   endpoint({
     route: {
       method: 'put',
@@ -140,8 +200,18 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function describe({ ports }: RequestContext, topic: Topic) {
-  return topicJson(topic, await ports.topics.describe(topic))
+async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infer<typeof topicSchema>> {
+  const partitions = (await ports.topics.describe(topic)).map((state) => ({
+    partition: state.partition,
+    leader: state.leader?.toString(),
+    replicas: state.replicas.map(String),
+    inSync: state.inSync?.map(String),
+    logStart: state.logStart,
+    highWatermark: state.highWatermark,
+    sizeBytes: state.sizeBytes,
+  }))
+  const { name, id, config, createdAtMs } = topic
+  return { name, id, partitions, config, createdAt: timeText(createdAtMs) }
 }
 
 /** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */

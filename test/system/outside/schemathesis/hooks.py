@@ -42,7 +42,8 @@ RIGHT_REJECTIONS = re.compile(
             # These fields have several types. Generated clients cannot handle `oneOf`.
             r"'(audience|rules\.\d+\.value)' is not a text",
             # The format date-time has no bounds.
-            "is not a time from 1970 to 9999",
+            "expected a time from 1970 to 9999",
+            "is not a valid value for '(from|to)'",
             # Schemathesis guesses that an issuer's field `issuer` is the path parameter. That is its `name`.
             "is not a valid value for 'issuer'",
             # A pattern cannot limit a duration that has a unit.
@@ -50,7 +51,7 @@ RIGHT_REJECTIONS = re.compile(
             # This depends on the group's mode.
             "An ordered group cannot replay",
             # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
-            "needs either lists of records or 'all'",
+            "needs either 'records' or 'state'",
             "does not say what happened to the delivery",
         ]
     )

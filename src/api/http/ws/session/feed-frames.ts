@@ -1,9 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { partitionNumber, topicNameSchema } from '../../api/schemas.ts'
-import { feedEventSchema } from '../../feeds/event-schemas.ts'
-import { afterSchema } from '../../routes/feeds.ts'
-import { FEEDS, type FeedName } from '../../feeds/feeds.ts'
+import { afterSchema, feedEventSchema, FEEDS, type FeedName } from '../../feeds/feeds.ts'
 import { slotSchema } from '../../feeds/paxos-feed.ts'
 import { id, sid } from './frame-ids.ts'
 
