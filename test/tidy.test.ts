@@ -29,7 +29,7 @@ const modules = [
   ...filesBelow('bench', '.ts'),
   ...['.ts', '.tsx'].flatMap((ending) => filesBelow('console', ending)),
 ]
-const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md'].concat(
+const pages = readdirSync('.').filter((name) => name.endsWith('.md')).concat(
   ['docs', 'src', 'console', 'test', 'bench', 'examples', 'openapi', 'packaging'].flatMap((folder) =>
     filesBelow(folder, '.md'),
   ),
@@ -156,6 +156,16 @@ describe('the house', () => {
     }
   })
 
+  test('has no page of more than 2,500 words', () => {
+    const wordsIn = (page: string) => text(page).match(/\S*\w\S*/g)?.length ?? 0
+    assert.deepEqual(pages.filter((page) => page !== 'CHANGELOG.md' && wordsIn(page) > 2_500), [])
+  })
+
+  test('lists every page of the manual in its table of contents', () => {
+    const listed = linksOf('docs/README.md')
+    assert.deepEqual(readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name) && !listed.includes(name)), [])
+  })
+
   test('has no broken link between its pages and files', () => {
     const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })))
     assert.ok(links.length > 20, `Only ${links.length} links were found.`)
@@ -181,7 +191,7 @@ describe('the house', () => {
 
   test('notices a link to a missing file or section', () => {
     const page = 'docs/protocol.md'
-    assert.ok(resolves(page, '#may-this-replica-vote'))
+    assert.ok(resolves(page, '#replica-state'))
     for (const target of ['#missing', 'glossary.md#prepare', 'missing.md'])
       assert.ok(!resolves(page, target), target)
   })
@@ -189,7 +199,7 @@ describe('the house', () => {
   test('explains every rule of the core, and names only rules and mutants that exist', () => {
     const named = (pattern: RegExp, source: string) =>
       new Set([...source.matchAll(pattern)].map(([, name]) => name))
-    const protocol = text('docs/protocol.md')
+    const protocol = pages.filter((page) => page.startsWith('docs/protocol')).map(text).join('\n')
     assert.deepEqual(
       named(/`rules\.(\w+)`/g, protocol),
       named(/^ {2}(\w+)\(/gm, text('src/consensus/paxos/rules.ts')),

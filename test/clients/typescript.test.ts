@@ -379,7 +379,7 @@ test('reports possible side effects if an earlier attempt had an unknown outcome
   const lostOnce: typeof fetch = (input, init) =>
     calls++ === 0 ? Promise.reject(new TypeError('The connection broke.')) : fetch(input, init)
   const client = createSynodClient(url, { fetch: lostOnce })
-  await assert.rejects(client.produce('t', [{ text: 'x' }], { timeoutMs: 30_000 }), (error) => {
+  await assert.rejects(client.produce('t', [{ text: 'x' }], { timeoutMs: 3_000 }), (error) => {
     assert.ok(error instanceof SynodProblem)
     assert.equal(error.code, 'no-leader')
     assert.equal(error.problem.sideEffects, 'possible')

@@ -15,6 +15,7 @@ export interface ManualPage extends Page {
 
 /** Files of the repository that a broker serves under another name. */
 const SERVED: Readonly<Record<string, string>> = {
+  'docs/README.md': '/docs',
   openapi: '/docs/api',
   'openapi/openapi.yaml': '/openapi.yaml',
   'openapi/asyncapi.yaml': '/asyncapi.json',
@@ -53,7 +54,7 @@ function render(source: Source, all: readonly Source[]): ManualPage {
   const marked = parserFor(source, all, (token) => ids.get(token) ?? '')
   const [first, ...body] = marked.lexer(markdown)
   const title = source.file === 'README.md' ? 'Introduction' : plainText([first!])
-  const { name, chapter, label = title } = source
+  const { name, chapter, label } = source
   const href = `/docs/${name}`
   const headings: Heading[] = []
   const sections = [{ kind: 'Manual' as const, title, context: chapter, href, text: '' }]

@@ -17,7 +17,7 @@ storage:
   # Default: the cluster's default class.
   className: ''
 
-# Further settings for broker.yaml, as listed in docs/operations.md. They override those of the chart.
+# Further settings for broker.yaml, as listed in docs/settings.md. They override those of the chart.
 settings: {}
 
 # The setting 'memory' is 80 % of the memory limit, unless you set it lower. A CPU limit would delay heartbeats.

@@ -71,7 +71,7 @@ export const CONDITIONS = {
   },
   fenced: {
     level: 'problem',
-    advice: 'See docs/operations.md#replacing-a-disk.',
+    advice: 'See docs/recovery.md#replacing-a-disk.',
     ended: 'The store of this broker has been replaced: it votes again in all its groups.',
     logsEachMessage: true,
   },

@@ -243,7 +243,7 @@ function setAt(settings: Record<string, unknown>, path: string, value: unknown):
 
 function invalid(problems: readonly string[]): SynodError {
   return new SynodError('invalid-config', problems.join('\n'), {
-    hint: 'See `synod serve --help` or docs/operations.md.',
+    hint: 'See `synod serve --help` or docs/settings.md.',
     facts: { problems },
   })
 }

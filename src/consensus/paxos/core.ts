@@ -227,7 +227,7 @@ export class Core {
     return !this.hasVote && !this.isLearner
   }
 
-  /** Guards every promise, acceptance, pre-vote and campaign (docs/protocol.md#may-this-replica-vote). */
+  /** Guards every promise, acceptance, pre-vote and campaign (docs/protocol-disks.md#may-this-replica-vote). */
   get isVoter(): boolean {
     return (
       this.hasVote &&

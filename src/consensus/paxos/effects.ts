@@ -47,12 +47,12 @@ export type PaxosEvent =
   | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }
   /** Asks the leader to step down, for example because its broker is draining. */
   | { readonly kind: 'resign' }
-  /** Asks the leader to hand over to another voter (docs/protocol.md#leader-transfer). */
+  /** Asks the leader to hand over to another voter (docs/protocol-leaders.md#leader-transfer). */
   | { readonly kind: 'transfer'; readonly token: number; readonly to: BrokerId }
   /** The store found these entries corrupt, or has lost the newest state record from its journal. */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
-   * Requests a configuration with these voters (docs/protocol.md#reconfiguration). With `after`, the request can end
+   * Requests a configuration with these voters (docs/protocol-leaders.md#reconfiguration). With `after`, the request can end
    * only that configuration, and ends it even if the voters stay the same. This invalidates earlier requests.
    */
   | {
@@ -78,7 +78,7 @@ export type PaxosEvent =
       readonly since?: number | undefined
     }
   /**
-   * The state of the state machine right after the TRIM entry at `slot` (docs/protocol.md#trimming). The host should
+   * The state of the state machine right after the TRIM entry at `slot` (docs/protocol-leaders.md#trimming). The host should
    * report this for each TRIM entry. Skipping one only keeps the log longer.
    */
   | {

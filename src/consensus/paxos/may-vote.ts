@@ -2,7 +2,7 @@ import type { BrokerId, StoreId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
 import type { Configuration } from './state.ts'
 
-/** What this process knows about the integrity of its store (docs/protocol.md#lost-writes). */
+/** What this process knows about the integrity of its store (docs/protocol-disks.md#lost-writes). */
 export interface StoreStatus {
   /** The store has lost durable writes and never votes again. */
   readonly isFenced: boolean
@@ -15,7 +15,7 @@ export interface StoreStatus {
 /**
  * Whether enough other voters have confirmed this store to form a majority with it. A dead minority therefore blocks
  * nothing. Only stores that hold a vote count, because a replacement store may know nothing of earlier writes. See
- * docs/protocol.md#may-this-replica-vote for the other conditions.
+ * docs/protocol-disks.md#may-this-replica-vote for the other conditions.
  */
 export function mayVote(self: BrokerId, configuration: Configuration, storeStatus: StoreStatus): boolean {
   if (storeStatus.isFenced) return false

@@ -172,14 +172,14 @@ export interface ReadAck {
   readonly readId: number
 }
 
-/** Asks a follower that holds the leader's whole log to campaign now (docs/protocol.md#leader-transfer). */
+/** Asks a follower that holds the leader's whole log to campaign now (docs/protocol-leaders.md#leader-transfer). */
 export interface TransferNow {
   readonly kind: 'transferNow'
   readonly ballot: Ballot
   readonly lastSlot: Slot
   readonly transferId: number
 }
-/** Requests a copy of exactly this entry, chosen or not (docs/protocol.md#repair). */
+/** Requests a copy of exactly this entry, chosen or not (docs/protocol-disks.md#repair). */
 export interface RepairRequest {
   readonly kind: 'repairRequest'
   readonly slot: Slot

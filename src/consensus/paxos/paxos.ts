@@ -348,7 +348,7 @@ export class Paxos {
     return this.#core.checkpoints
   }
 
-  /** Whether this replica leads and has passed the read barrier (docs/protocol.md#reads). */
+  /** Whether this replica leads and has passed the read barrier (docs/protocol-leaders.md#reads). */
   get canServeReads(): boolean {
     return hasPassedBarrier(this.#core)
   }

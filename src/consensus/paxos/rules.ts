@@ -70,7 +70,7 @@ export class Rules {
 
   /**
    * The last slot to report in a promise, or undefined if the promise must not count. A damaged entry above the commit
-   * index may be chosen, so reporting a shorter log could lose it (docs/protocol.md#repair).
+   * index may be chosen, so reporting a shorter log could lose it (docs/protocol-disks.md#repair).
    */
   promisable(log: ReplicaLog): Slot | undefined {
     return log.isAbstaining ? undefined : log.lastSlot
@@ -89,20 +89,20 @@ export class Rules {
 
   /**
    * A replica that was deleted and recreated has forgotten its promises up to `minConfiguration`
-   * (docs/protocol.md#reconfiguration).
+   * (docs/protocol-leaders.md#reconfiguration).
    */
   votesIn(configuration: number, minConfiguration: number): boolean {
     return configuration > minConfiguration
   }
 
-  /** A vote belongs to a store. Another store of the same broker lacks its promises (docs/protocol.md#lost-writes). */
+  /** A vote belongs to a store. Another store of the same broker lacks its promises (docs/protocol-disks.md#lost-writes). */
   isVoteOf(voter: Replica, replica: Replica): boolean {
     return sameReplica(voter, replica)
   }
 
   /**
    * The highest slot known to be chosen after a restart. Being in a configuration implies that its stop-sign, at
-   * `fromSlot`, is chosen (docs/protocol.md#reconfiguration).
+   * `fromSlot`, is chosen (docs/protocol-leaders.md#reconfiguration).
    */
   knownChosen({ commit, known = commit }: Pick<RecoveredState, 'commit' | 'known'>, fromSlot: Slot): Slot {
     return Math.max(commit, known, fromSlot) as Slot
@@ -110,7 +110,7 @@ export class Rules {
 
   /**
    * A TransferNow is valid only while the target holds exactly the log that it names
-   * (docs/protocol.md#leader-transfer).
+   * (docs/protocol-leaders.md#leader-transfer).
    */
   matchesTransfer(expectedLastSlot: Slot, lastSlot: Slot): boolean {
     return expectedLastSlot === lastSlot

@@ -45,7 +45,7 @@ export interface MachineFacts {
 }
 
 /**
- * Replaces the log below `slot` (docs/protocol.md#trimming). It is created by applying the TRIM entry at slot-1. The
+ * Replaces the log below `slot` (docs/protocol-leaders.md#trimming). It is created by applying the TRIM entry at slot-1. The
  * state machine's rows are stored separately, in `partCount` opaque parts.
  */
 export interface Checkpoint extends MachineFacts {
@@ -75,7 +75,7 @@ export interface StateRecord {
   readonly lastSlot: Slot
 }
 
-/** Identifies a corrupt entry well enough to verify a copy of it (docs/protocol.md#repair). */
+/** Identifies a corrupt entry well enough to verify a copy of it (docs/protocol-disks.md#repair). */
 export interface DamagedEntry {
   readonly slot: Slot
   readonly origin: Ballot

@@ -3,7 +3,7 @@ import type { Ballot } from './ballot.ts'
 import type { Promised } from './messages.ts'
 import type { Checkpoint, Configuration, Entry } from './state.ts'
 
-/** A pre-vote in progress (docs/protocol.md#leader-election). */
+/** A pre-vote in progress (docs/protocol-leaders.md#leader-election). */
 export interface PreVoteRound {
   readonly attempt: number
   readonly granted: Set<BrokerId>
@@ -61,7 +61,7 @@ export interface Peer {
   isInSync: boolean
 }
 
-/** A linearizable read that waits for a probe (docs/protocol.md#reads). */
+/** A linearizable read that waits for a probe (docs/protocol-leaders.md#reads). */
 export interface WaitingRead {
   readonly token: number
   /** The commit index when the read arrived. */
@@ -85,7 +85,7 @@ export interface ChosenMark {
   readonly atMs: number
 }
 
-/** A leader transfer in progress (docs/protocol.md#leader-transfer). */
+/** A leader transfer in progress (docs/protocol-leaders.md#leader-transfer). */
 export interface Transfer {
   readonly to: BrokerId
   readonly id: number

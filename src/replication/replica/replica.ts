@@ -138,7 +138,7 @@ export class Replica<Result> implements TurnTaker {
 
   /**
    * Resolves when a configuration with these voters is in effect. Proposals are held meanwhile. Removed voters must
-   * keep their data until the new configuration has a leader (docs/protocol.md#reconfiguration).
+   * keep their data until the new configuration has a leader (docs/protocol-leaders.md#reconfiguration).
    * With `after`, ends exactly that configuration, even if the voters stay the same. Errors: see `leader-requests.ts`.
    */
   reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number) {

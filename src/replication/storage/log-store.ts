@@ -134,7 +134,7 @@ export interface LogStore {
   recover(): Promise<readonly RecoveredGroup[]>
   /**
    * Writes a startup record. Call it once, after `recover` and before the first vote: records that a killed process
-   * left in the page cache become durable only with a later synced write (docs/protocol.md#lost-writes).
+   * left in the page cache become durable only with a later synced write (docs/protocol-disks.md#lost-writes).
    */
   begin(): Promise<void>
   /** The rows of a group's state machine as of its `applied.slot`, in key order. */
@@ -155,7 +155,7 @@ export interface LogStore {
   deleteGroup(group: GroupId): Promise<void>
   /**
    * Like `deleteGroup`, but the broker may host the group again later. The new replica's first state record must have
-   * at least this `minConfiguration`, which must be positive (docs/protocol.md#reconfiguration).
+   * at least this `minConfiguration`, which must be positive (docs/protocol-leaders.md#reconfiguration).
    */
   retireGroup(group: GroupId, minConfiguration: number): Promise<void>
 

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 import { exists, readText, syncFolder, replaceFile } from './folder.ts'
 
 /**
- * Small files next to the journal (docs/protocol.md#lost-writes):
+ * Small files next to the journal (docs/protocol-disks.md#lost-writes):
  * - `clean`: the last LSN at a clean shutdown.
  * - `seen`: the positions that peers reported for their stores.
  * - `starts`: the positions recovered by the latest startups.

@@ -73,7 +73,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
   await t.test('one search leads from the console to the manual, and back to a topic', async () => {
     await page.goto(`${url}/console/`)
     for (const [text, address] of [
-      ['how long are records kept', '/docs/operations#how-long-records-are-kept'],
+      ['how long are records kept', '/docs/topics#how-long-records-are-kept'],
       ['orders/0/0', '/console/topics/orders'],
     ] as const) {
       await click(page, 'Search')

@@ -28,7 +28,7 @@ interface Broker {
   child: ChildProcess | undefined
 }
 
-/** How a broker exits when its disk fails or is damaged (docs/operations.md). */
+/** How a broker exits when its disk fails or is damaged (docs/commands.md). */
 const DISK_FAILED_EXIT_CODE = 73
 /** Signals with which LevelDB crashes on corrupt files. */
 const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']

@@ -67,7 +67,7 @@ export function yieldTo(core: Core, { broker: successor }: Ballot): void {
   stepDown(core)
 }
 
-/** An idle leader is silent, so call this on any sign that it no longer leads (docs/protocol.md#leader-election). */
+/** An idle leader is silent, so call this on any sign that it no longer leads (docs/protocol-leaders.md#leader-election). */
 export function forgetLeader(core: Core, graceMs = 0): void {
   invariant(core.role === 'follower', 'Only a follower forgets its leader.')
   core.leader = undefined

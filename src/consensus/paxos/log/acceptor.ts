@@ -175,7 +175,7 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
 /**
  * `lastSlot` must not exceed the end of the message being answered: entries above it may have been learned instead of
  * accepted. Sends nothing if that message ended the configuration. An abstaining replica asks the leader to resend from
- * its commit index instead, which repairs the damage (docs/protocol.md#repair).
+ * its commit index instead, which repairs the damage (docs/protocol-disks.md#repair).
  */
 function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return

@@ -7,7 +7,7 @@ import type { Leadership } from '../volatile.ts'
 /** Further reads are rejected. */
 export const WAITING_READS_MAX = 4096
 
-/** A new leader's commit index may be outdated until its adopted log is chosen (docs/protocol.md#reads). */
+/** A new leader's commit index may be outdated until its adopted log is chosen (docs/protocol-leaders.md#reads). */
 export function hasPassedBarrier(core: Core): boolean {
   return core.leadership !== undefined && core.log.commit >= core.leadership.adopted
 }

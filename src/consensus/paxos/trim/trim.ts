@@ -9,7 +9,7 @@ import { ENTRY_KIND, VOTERS_MAX, type Checkpoint, type Entry } from '../state.ts
 import { decodeTrim } from './trim-body.ts'
 import type { IncomingCheckpoint, OpenMark } from '../volatile.ts'
 
-/** Checkpoints above the log's start (docs/protocol.md#trimming). */
+/** Checkpoints above the log's start (docs/protocol-leaders.md#trimming). */
 export const CHECKPOINTS_MAX = 3
 /** Without new records, the log must grow by this much to justify another checkpoint. */
 const IDLE_BYTES_MIN = 1024 * 1024
@@ -33,7 +33,7 @@ export function noteMarks(core: Core, entries: readonly Entry[]): void {
 }
 
 /**
- * Saves the checkpoint of an applied mark (docs/protocol.md#trimming). Moves the log start to the checkpoint that the
+ * Saves the checkpoint of an applied mark (docs/protocol-leaders.md#trimming). Moves the log start to the checkpoint that the
  * mark names, or to an earlier one if this replica lacks it.
  */
 export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'checkpointed' }>): void {

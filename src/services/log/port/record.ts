@@ -54,7 +54,7 @@ export interface CommittedBatch extends LogPlace {
   readonly records: readonly StoredRecord[]
 }
 
-/** Makes a produce safe to retry (docs/protocol.md#deduplication). */
+/** Makes a produce safe to retry (docs/protocol-leaders.md#deduplication). */
 export type Idempotency =
   | {
       readonly kind: 'key'

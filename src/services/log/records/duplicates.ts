@@ -44,7 +44,7 @@ export interface DuplicateView {
 
 export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
 
-/** Decides whether the batch is already stored (docs/protocol.md#deduplication). A pure function. */
+/** Decides whether the batch is already stored (docs/protocol-leaders.md#deduplication). A pure function. */
 export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return APPEND

@@ -1,7 +1,7 @@
 import { bounded, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import { StateTable } from './state-table.ts'
 
-/** Producers remembered per group (docs/protocol.md#deduplication). */
+/** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
 export const PRODUCERS_MAX = 10_000
 /** Batches remembered per producer, and thus the number that a producer may have in flight. */
 export const REMEMBERED_BATCHES_MAX = 5
@@ -58,7 +58,7 @@ interface Duplicate {
 export const APPEND: Decision = { kind: 'append' }
 
 /**
- * See docs/protocol.md#deduplication. A producer may start with any epoch, and each epoch starts at sequence 0. A batch
+ * See docs/protocol-leaders.md#deduplication. A producer may start with any epoch, and each epoch starts at sequence 0. A batch
  * entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching it is
  * rejected, because treating it as a duplicate would silently lose records.
  */

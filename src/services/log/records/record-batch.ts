@@ -295,7 +295,7 @@ export function checkBatch(body: Uint8Array): BatchHeader {
 }
 
 /**
- * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol.md#deduplication), so it
+ * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
  * ignores the case of header names: proxies change it, and so do brokers below feature level 2.
  */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {

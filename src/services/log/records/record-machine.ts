@@ -22,7 +22,7 @@ const NO_ROWS: readonly Row[] = []
 const SHOWN_ROW_KEY = Buffer.of(3)
 
 /**
- * The state machine of one partition. It assigns dense offsets and detects duplicates (docs/protocol.md#deduplication).
+ * The state machine of one partition. It assigns dense offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
  * Its state depends only on the log. The records themselves stay in the log.
  */
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {

@@ -3,7 +3,7 @@ import { CHECKPOINTS_MAX, isFurther } from '../../../consensus/paxos/trim/trim.t
 import type { Trim } from '../../../consensus/paxos/trim/trim-body.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 
-/** Checkpoints divide the retained log into this many segments (docs/protocol.md#trimming). */
+/** Checkpoints divide the retained log into this many segments (docs/protocol-leaders.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
 /** A checkpoint stores all rows of the state machine. A segment is at least this many times larger than they are. */
@@ -30,7 +30,7 @@ export type RetentionStep =
 type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
 
 /**
- * Decides the leader's next retention step (docs/protocol.md#trimming). It trims at checkpoints, so the log
+ * Decides the leader's next retention step (docs/protocol-leaders.md#trimming). It trims at checkpoints, so the log
  * retains what the topic's settings require and up to a third more. `reached` returns the highest slot that all in-sync
  * voters have; it is called only if something can be trimmed.
  */

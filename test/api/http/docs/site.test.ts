@@ -54,7 +54,7 @@ test('the documentation', async (t) => {
   })
 
   await t.test('has every file of docs/, with its examples unchanged', () => {
-    for (const file of readdirSync('docs').filter((name) => name.endsWith('.md'))) {
+    for (const file of readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name))) {
       const text = textOf(pages.get(`/docs/${file.slice(0, -3)}`) ?? '')
       assert.notEqual(text, '', file)
       for (const [, code = ''] of readFileSync(`docs/${file}`, 'utf8').matchAll(/^```\w*\n([^]*?)\n```/gm))
@@ -64,7 +64,7 @@ test('the documentation', async (t) => {
 
   await t.test('names source files instead of linking to them', () => {
     assert.match(
-      pages.get('/docs/concepts') ?? '',
+      pages.get('/docs/protocol') ?? '', /<span class="source" title="src\/consensus\/paxos\/rules.ts">rules.ts</)
       /<span class="source" title="src\/broker\/broker.ts">broker.ts</,
     )
   })
@@ -95,7 +95,7 @@ test('the documentation', async (t) => {
     for (const code of ERROR_CODES) assert.equal(found(code)[0], `/problems/${code}`)
     assert.equal(found('delete a topic')[0], '/docs/api/deleteTopic')
     assert.equal(found('trimPartition')[0], '/docs/api/trimPartition')
-    assert.equal(found('how long are records kept?')[0], '/docs/operations#how-long-records-are-kept')
+    assert.equal(found('how long are records kept?')[0], '/docs/topics#how-long-records-are-kept')
     assert.deepEqual([found('xylophone'), found('(*')], [[], []])
   })
 })

@@ -88,7 +88,7 @@ function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Messag
   )
 }
 
-/** Only voters of a ballot's configuration may prepare, promise or accept (docs/protocol.md#reconfiguration). */
+/** Only voters of a ballot's configuration may prepare, promise or accept (docs/protocol-leaders.md#reconfiguration). */
 function mustVote({ broker, protocol, judge }: Sender, message: Message): void {
   const { kind } = message
   if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return

@@ -300,7 +300,7 @@ export class Oracles {
     }
   }
 
-  /** A linearizable read must cover every slot that was applied before it started (docs/protocol.md#reads). */
+  /** A linearizable read must cover every slot that was applied before it started (docs/protocol-leaders.md#reads). */
   read(appliedWhenAsked: number, slot: number): void {
     this.judge.demand(
       slot >= appliedWhenAsked,

@@ -35,7 +35,7 @@ const ROUND_MS = 500
 const ASK_MS_MAX = 3_000
 
 /**
- * Follows docs/operations.md for brokers with a damaged disk: it only restarts those that exited or were fenced.
+ * Follows docs/troubleshooting.md for brokers with a damaged disk: it only restarts those that exited or were fenced.
  * Reports when each one has recovered.
  */
 export class Operator {
