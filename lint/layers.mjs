@@ -18,6 +18,17 @@ export const ORDER = {
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'replica'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
   'src/api': ['service', 'http'],
+  console: [
+    'snippets',
+    'api',
+    'ui',
+    'diagram',
+    ['overview', 'records', 'partition', 'groups', 'brokers', 'access', 'learn'],
+    ['topics', 'worker'],
+    'shell',
+    'docs',
+  ],
+  'console/records': ['values', ['tail', 'produce']],
 }
 
 const inside = (folder, names) => names.split(' ').map((name) => `${folder}/${name}`)

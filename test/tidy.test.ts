@@ -29,15 +29,18 @@ const modules = [
   ...filesBelow('bench', '.ts'),
   ...['.ts', '.tsx'].flatMap((ending) => filesBelow('console', ending)),
 ]
-const pages = readdirSync('.').filter((name) => name.endsWith('.md')).concat(
-  ['docs', 'src', 'console', 'test', 'bench', 'examples', 'openapi', 'packaging'].flatMap((folder) =>
-    filesBelow(folder, '.md'),
-  ),
-  ['', ...readdirSync('clients')]
-    .map((name) => join('clients', name, 'README.md'))
-    .filter((path) => existsSync(path)),
-  'clients/CONFORMANCE.md',
-)
+const pages = readdirSync('.')
+  .filter((name) => name.endsWith('.md'))
+  .concat(
+    ['docs', 'src', 'console', 'test', 'bench', 'examples', 'openapi', 'packaging'].flatMap((folder) =>
+      filesBelow(folder, '.md'),
+    ),
+    ['', ...readdirSync('clients')]
+      .map((name) => join('clients', name, 'README.md'))
+      .filter((path) => existsSync(path)),
+    'clients/CONFORMANCE.md',
+    'clients/DESIGN.md',
+  )
 const text = (path: string): string => readFileSync(path, 'utf8')
 
 /** Source without comments and texts, so that words in them count for nothing. */
@@ -158,12 +161,18 @@ describe('the house', () => {
 
   test('has no page of more than 2,500 words', () => {
     const wordsIn = (page: string) => text(page).match(/\S*\w\S*/g)?.length ?? 0
-    assert.deepEqual(pages.filter((page) => page !== 'CHANGELOG.md' && wordsIn(page) > 2_500), [])
+    assert.deepEqual(
+      pages.filter((page) => page !== 'CHANGELOG.md' && wordsIn(page) > 2_500),
+      [],
+    )
   })
 
   test('lists every page of the manual in its table of contents', () => {
     const listed = linksOf('docs/README.md')
-    assert.deepEqual(readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name) && !listed.includes(name)), [])
+    assert.deepEqual(
+      readdirSync('docs').filter((name) => /^[a-z].*\.md$/.test(name) && !listed.includes(name)),
+      [],
+    )
   })
 
   test('has no broken link between its pages and files', () => {
@@ -199,7 +208,10 @@ describe('the house', () => {
   test('explains every rule of the core, and names only rules and mutants that exist', () => {
     const named = (pattern: RegExp, source: string) =>
       new Set([...source.matchAll(pattern)].map(([, name]) => name))
-    const protocol = pages.filter((page) => page.startsWith('docs/protocol')).map(text).join('\n')
+    const protocol = pages
+      .filter((page) => page.startsWith('docs/protocol'))
+      .map(text)
+      .join('\n')
     assert.deepEqual(
       named(/`rules\.(\w+)`/g, protocol),
       named(/^ {2}(\w+)\(/gm, text('src/consensus/paxos/rules.ts')),

@@ -1,6 +1,5 @@
 import { effect, signal } from '@preact/signals'
-import type { FromWorker, ToWorker } from '../worker/protocol.ts'
-import type { StreamKinds } from '../worker/streams.ts'
+import type { FromWorker, StreamKinds, StreamTypes, ToWorker } from './stream-protocol.ts'
 import { callerId, needsLogin } from './caller.ts'
 import { token } from './client.ts'
 import { currentBroker, findBroker, HOME, isOffline, isVisible } from './connection.ts'
@@ -58,9 +57,9 @@ export interface StreamHandle<Command> {
 /** Runs a stream in the worker. It continues across brokers, and pauses while the page is hidden. */
 export function openStream<Kind extends keyof StreamKinds>(
   kind: Kind,
-  request: StreamKinds[Kind]['request'],
-  onUpdate: (update: StreamKinds[Kind]['update']) => void,
-): StreamHandle<StreamKinds[Kind]['command']> {
+  request: StreamTypes<Kind>['request'],
+  onUpdate: (update: StreamTypes<Kind>['update']) => void,
+): StreamHandle<StreamTypes<Kind>['command']> {
   const sid = `s${++streamCount}`
   listeners.set(sid, onUpdate)
   post({ type: 'open', sid, kind, request })

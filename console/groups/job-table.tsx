@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
+import type { RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { clusterNowMs } from '../ui/clock.ts'
 import { Button } from '../ui/controls.tsx'
@@ -8,10 +9,19 @@ import { groupLink, recordLink } from '../ui/links.ts'
 import { Pager, usePages } from '../ui/pager.tsx'
 import { Loaded } from '../ui/states.tsx'
 import { dateTimeText } from '../ui/time.ts'
-import { ActionButtons } from './job-actions.tsx'
+import { ActionButtons, type Choice } from './job-actions.tsx'
 import { jobsOf, TABS, timeOf, type Job } from './job-text.ts'
-import type { JobProps } from './jobs.tsx'
-import { addressOf } from './use-group.ts'
+import { addressOf, type LoadedGroup } from './use-group.ts'
+
+export interface JobProps {
+  group: LoadedGroup
+  state: RecordState
+  /** The error that the list is narrowed to. */
+  error: string | undefined
+  /** Grows with each action, after which the lists are out of date. */
+  changeCount: number
+  onChoose: (choice: Choice) => void
+}
 
 /** The response contains the records themselves, so pages are short. */
 const PAGE_SIZE = 10

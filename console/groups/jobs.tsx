@@ -12,7 +12,7 @@ import { groupLink } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
 import { DeadLetters } from './dead-letters.tsx'
 import { ActionButtons, ActionDialog, type Choice } from './job-actions.tsx'
-import { JobTable } from './job-table.tsx'
+import { JobTable, type JobProps } from './job-table.tsx'
 import { firstTab, TABS } from './job-text.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 
@@ -73,16 +73,6 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
       )}
     </section>
   )
-}
-
-export interface JobProps {
-  group: LoadedGroup
-  state: RecordState
-  /** The error that the list is narrowed to. */
-  error: string | undefined
-  /** Grows with each action, after which the lists are out of date. */
-  changeCount: number
-  onChoose: (choice: Choice) => void
 }
 
 function ErrorTable({ group, state, error: chosen, changeCount, onChoose }: JobProps) {

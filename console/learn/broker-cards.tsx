@@ -2,7 +2,7 @@ import { BrokerMark } from '../ui/brokers.tsx'
 import { Button } from '../ui/controls.tsx'
 import { listText } from '../ui/format.ts'
 import { chosenIn, conflictIn, isUp, type BrokerState } from './lab/snapshot.ts'
-import type { Lab } from './learn.tsx'
+import type { Lab } from './use-lab.ts'
 
 const ROLES = {
   leader: 'Leader',

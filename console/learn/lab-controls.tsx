@@ -3,7 +3,7 @@ import { Button, Segmented } from '../ui/controls.tsx'
 import { linkName } from './lab/cluster.ts'
 import { chosenIn, holdersOf, leadersIn, type Snapshot } from './lab/snapshot.ts'
 import type { Request } from './lab/producer.ts'
-import type { Lab } from './learn.tsx'
+import type { Lab } from './use-lab.ts'
 import type { Lesson } from './lesson.ts'
 
 const VALUES = 'abcdefghijklmnopqrstuvwxyz'

@@ -4,7 +4,7 @@ import { partitionLink, topicLink } from '../ui/links.ts'
 import { Empty } from '../ui/states.tsx'
 import { curlFor } from './changes.tsx'
 import { reasonText } from './sentences.ts'
-import type { Shown } from './story-view.tsx'
+import type { Shown } from './use-stories.ts'
 import type { Paxos } from './story.ts'
 
 const IN_MEMORY = 'Brokers keep these messages only in memory, so a restart loses them.'

@@ -12,7 +12,8 @@ import { Changes } from './changes.tsx'
 import { Leaderships } from './leaderships.tsx'
 import { LagScale, LogEnd } from './replicas.tsx'
 import { leaderlessText, phaseCards, quorumText, storyText } from './sentences.ts'
-import { StoryView, useShown } from './story-view.tsx'
+import { StoryView } from './story-view.tsx'
+import { useShown } from './use-stories.ts'
 import type { Paxos } from './story.ts'
 
 const POLL_MS = 1_000

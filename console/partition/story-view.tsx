@@ -1,10 +1,10 @@
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import { MessageDiagram } from '../diagram/message-diagram.tsx'
 import { ReplayControls, useReplay } from '../diagram/replay.tsx'
 import { Button, Segmented } from '../ui/controls.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { ROOT } from '../ui/links.ts'
-import { setView, view } from '../ui/router.ts'
+import { setView } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { ProblemNote, Waiting } from '../ui/states.tsx'
 import { clockText, dateTimeText, zoneName } from '../ui/time.ts'
@@ -12,7 +12,7 @@ import { MissingStory } from './missing-story.tsx'
 import { sourceText } from './sentences.ts'
 import { storyScene } from './story-scene.ts'
 import type { Paxos, Story, StoryType } from './story.ts'
-import { useStories } from './use-stories.ts'
+import { STORY_TYPES, type Shown } from './use-stories.ts'
 
 const VIEWS = {
   slot: { name: 'One record’s path', short: 'Record', lesson: 2 },
@@ -21,34 +21,6 @@ const VIEWS = {
 } as const
 /** For an election without a failure. */
 const FIRST_ELECTION_LESSON = 1
-const TYPES = Object.keys(VIEWS) as StoryType[]
-
-export type Shown = ReturnType<typeof useShown>
-
-/** The story that the address asks for. */
-export function useShown(topic: string, partition: number) {
-  const slot = /^[1-9]\d{0,14}$/.test(view.value.get('slot') ?? '')
-    ? Number(view.value.get('slot'))
-    : undefined
-  const ballot = view.value.get('ballot') ?? undefined
-  const feed = useStories(topic, partition, slot)
-  // A partition without recent records opens with its election. This is decided once, so that the view does not jump.
-  const opening = useRef<StoryType>(undefined)
-  if (feed.isLoaded)
-    opening.current ??= feed.latestSlot === undefined && feed.elections.length > 0 ? 'election' : 'slot'
-  const named = TYPES.find((type) => type === view.value.get('view'))
-  const type =
-    slot !== undefined ? 'slot' : ballot !== undefined ? 'election' : (named ?? opening.current ?? 'slot')
-  const isLive = type === 'slot' && slot === undefined
-  const latest = {
-    slot: isLive ? feed.latestSlot : [feed.wantedSlot, feed.latestSlot].find((path) => path?.slot === slot),
-    election: feed.elections.find((election) => election.ballot === (ballot ?? election.ballot)),
-    'catch-up': feed.catchUp,
-  }[type]
-  const [held, hold] = useState<Story>()
-  const isHeld = isLive && held?.type === 'slot'
-  return { feed, type, slot, ballot, isLive, isHeld, hold, story: isHeld ? held : latest }
-}
 
 function show(type: StoryType, slot?: number): void {
   setView({ view: slot === undefined ? type : undefined, slot, ballot: undefined })
@@ -64,7 +36,7 @@ export function StoryView({ shown, state, down }: StoryViewProps) {
   const { story, type, feed } = shown
   const isOlder =
     type === 'election' && shown.ballot !== undefined && shown.ballot !== feed.elections[0]?.ballot
-  const options = TYPES.map((each) => {
+  const options = STORY_TYPES.map((each) => {
     const { name, short } = VIEWS[each]
     const long = each === type && isOlder ? `Election ${shown.ballot}` : name
     return [

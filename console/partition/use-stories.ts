@@ -1,8 +1,9 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { callerId } from '../api/caller.ts'
 import { openStream } from '../api/streams.ts'
 import type { Problem } from '../api/types.ts'
-import { storyOf, withStory, type PaxosEvent, type Stories, type Story } from './story.ts'
+import { view } from '../ui/router.ts'
+import { storyOf, withStory, type PaxosEvent, type Stories, type Story, type StoryType } from './story.ts'
 
 export interface StoryFeed extends Stories {
   /** The kept history has arrived, so a story that is missing now was not kept. */
@@ -13,7 +14,7 @@ export interface StoryFeed extends Stories {
 }
 
 /** Watches the Paxos feed of a partition. */
-export function useStories(topic: string, partition: number, slot: number | undefined): StoryFeed {
+function useStories(topic: string, partition: number, slot: number | undefined): StoryFeed {
   const [feed, setFeed] = useState<Stories & { problem?: Problem | undefined; loadedFor?: number }>({
     elections: [],
   })
@@ -37,4 +38,33 @@ export function useStories(topic: string, partition: number, slot: number | unde
     isLoaded: feed.loadedFor === search,
     keep: (path) => setFeed((old) => ({ ...old, wantedSlot: path })),
   }
+}
+
+export const STORY_TYPES: readonly StoryType[] = ['slot', 'election', 'catch-up']
+
+export type Shown = ReturnType<typeof useShown>
+
+/** The story that the address asks for. */
+export function useShown(topic: string, partition: number) {
+  const slot = /^[1-9]\d{0,14}$/.test(view.value.get('slot') ?? '')
+    ? Number(view.value.get('slot'))
+    : undefined
+  const ballot = view.value.get('ballot') ?? undefined
+  const feed = useStories(topic, partition, slot)
+  // A partition without recent records opens with its election. This is decided once, so that the view does not jump.
+  const opening = useRef<StoryType>(undefined)
+  if (feed.isLoaded)
+    opening.current ??= feed.latestSlot === undefined && feed.elections.length > 0 ? 'election' : 'slot'
+  const named = STORY_TYPES.find((type) => type === view.value.get('view'))
+  const type =
+    slot !== undefined ? 'slot' : ballot !== undefined ? 'election' : (named ?? opening.current ?? 'slot')
+  const isLive = type === 'slot' && slot === undefined
+  const latest = {
+    slot: isLive ? feed.latestSlot : [feed.wantedSlot, feed.latestSlot].find((path) => path?.slot === slot),
+    election: feed.elections.find((election) => election.ballot === (ballot ?? election.ballot)),
+    'catch-up': feed.catchUp,
+  }[type]
+  const [held, hold] = useState<Story>()
+  const isHeld = isLive && held?.type === 'slot'
+  return { feed, type, slot, ballot, isLive, isHeld, hold, story: isHeld ? held : latest }
 }

@@ -46,13 +46,6 @@ export function positionText({ partition, offset }: RecordPosition): string {
   return `${partition}:${offset}`
 }
 
-/** Undefined unless the start position is a time. */
-export function timeIn(position: string | undefined): number | undefined {
-  const timeMs = position?.startsWith('time:') === true ? Date.parse(position.slice(5)) : Number.NaN
-  // Brokers accept no other years, and say so.
-  return timeMs >= 0 && timeMs < Date.UTC(10_000, 0) ? timeMs : undefined
-}
-
 export function timePosition(timeMs: number): string {
   return `time:${new Date(timeMs).toISOString()}`
 }

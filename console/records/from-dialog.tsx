@@ -5,9 +5,9 @@ import { Dialog } from '../ui/dialog.tsx'
 import type { View } from '../ui/links.ts'
 import { setView } from '../ui/router.ts'
 import { inputTime, parseInputTime, zoneName } from '../ui/time.ts'
-import { isOffset, timeIn, timePosition } from './address.ts'
+import { isOffset, timePosition } from './address.ts'
 import { usualRanges } from './range.ts'
-import type { TailQuery } from './tail/messages.ts'
+import { timeIn, type TailQuery } from './tail/messages.ts'
 
 const KINDS = [
   ['now', 'Now'],

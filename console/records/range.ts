@@ -1,7 +1,7 @@
 import { countText } from '../ui/format.ts'
 import { dayText, inputTime, parseInputTime, zoneName } from '../ui/time.ts'
-import { isOffset, timeIn } from './address.ts'
-import type { TailQuery } from './tail/messages.ts'
+import { isOffset } from './address.ts'
+import { timeIn, type TailQuery } from './tail/messages.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -5,8 +5,9 @@ import type { Schemas } from '../api/types.ts'
 import { plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
 import { spanTexts } from '../ui/time.ts'
-import { timeIn, timePosition } from './address.ts'
+import { timePosition } from './address.ts'
 import type { TailControl } from './use-tail.ts'
+import { timeIn } from './tail/messages.ts'
 
 const BUCKETS = 120
 const REFRESH_MS = 5_000

@@ -5,13 +5,14 @@ import { countText, decimalText } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { setView } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
-import { isOffset, timeIn } from './address.ts'
+import { isOffset } from './address.ts'
 import { columnNames, ColumnsDialog } from './columns-dialog.tsx'
 import { ExportDialog } from './export-dialog.tsx'
 import { FilterField } from './filter-field.tsx'
 import { FromDialog } from './from-dialog.tsx'
 import { rangeText } from './range.ts'
 import type { TailControl } from './use-tail.ts'
+import { timeIn } from './tail/messages.ts'
 
 interface ToolbarProps {
   topic: Schemas['Topic']

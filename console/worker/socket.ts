@@ -1,4 +1,4 @@
-import type { Frame, SocketTarget } from './protocol.ts'
+import type { Frame, SocketTarget } from '../api/stream-protocol.ts'
 
 const LENGTH_BYTES = 4
 /** A frozen broker keeps its sockets open, so the worker pings it, and gives up after two silent intervals. */

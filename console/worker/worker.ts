@@ -1,7 +1,17 @@
 // The socket and all work on records run here, so that no rate of records can freeze the page.
-import type { FromWorker, Stream, StreamLink, ToWorker } from './protocol.ts'
+import type { FromWorker, Stream, StreamKinds, StreamLink, ToWorker } from '../api/stream-protocol.ts'
+import { feedStream } from '../api/feed-stream.ts'
+import { exportStream } from '../records/tail/export-stream.ts'
+import { recordStream } from '../records/tail/record-stream.ts'
+import { tailStream } from '../records/tail/tail-stream.ts'
 import { Socket } from './socket.ts'
-import { STREAMS } from './streams.ts'
+
+const STREAMS: StreamKinds = {
+  feed: feedStream,
+  tail: tailStream,
+  record: recordStream,
+  export: exportStream,
+}
 
 type CreateStream = (request: unknown, link: StreamLink<unknown>) => Stream<unknown>
 

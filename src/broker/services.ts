@@ -53,7 +53,7 @@ export class ServiceSet {
     const refuse = () => {
       throw starting()
     }
-    // The prototype stands in for the missing ports. The compiler checks that the services have all others.
+    // The prototype replaces the missing ports. The compiler checks that the services have all others.
     const missing = Object.create(new Proxy({}, { get: refuse })) as AllOf<Started['ports']>
     this.ports = Object.assign(missing, early)
   }

@@ -24,11 +24,11 @@ const OTHER_USE =
 async function wholeProgram(): Promise<Command> {
   const program = new Command('synod')
   const folder = join(import.meta.dirname, '../../src/cli')
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    /(^commands\/.*)\.js$/.test(name),
+  const files = readdirSync('src/cli', { recursive: true, encoding: 'utf8' }).filter((name) =>
+    /^commands\/.*\.ts$/.test(name),
   )
   for (const file of files) {
-    const loaded = (await import(join(folder, file))) as {
+    const loaded = (await import(join(folder, file.replace(/ts$/, 'js')))) as {
       addCommand?(program: Command, output: Output): void
     }
     loaded.addCommand?.(program, collectOutput().output)

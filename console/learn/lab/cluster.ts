@@ -5,10 +5,10 @@ import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
 import { traceOf } from '../../../src/consensus/trace/trace-of.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { InvariantError } from '../../../src/base/invariant.ts'
-import type { DiagramEvent } from '../../diagram/events.ts'
+import type { DiagramEvent, Note } from '../../diagram/events.ts'
+import { listText } from '../../ui/format.ts'
 import type { Deed, Situation } from './actions.ts'
 import { Broker, checksum, replicaOf, RULES, type Persist, type Process } from './broker.ts'
-import { erasureNote, outnumberedNote } from './notes.ts'
 import { Producer, valueOf } from './producer.ts'
 
 const LINK_MS = 4
@@ -245,4 +245,20 @@ function entriesIn(step: PaxosEvent | Effect): readonly Entry[] {
   const carrier = 'message' in step ? step.message : step
   if (carrier.kind === 'promise') return carrier.suffix
   return 'entries' in carrier && carrier.kind !== 'damaged' ? carrier.entries : []
+}
+
+function erasureNote(broker: number, values: readonly string[], atMs: number): Note {
+  const sentence = `Broker ${broker} erases ${listText(values.map((value) => `“${value}”`))}, which the newer leader’s log does not have.`
+  return {
+    kind: 'note',
+    atMs,
+    broker,
+    label: `${values.length > 2 ? 'records' : values.join(' ')} erased`,
+    sentence,
+  }
+}
+
+function outnumberedNote(broker: number, atMs: number): Note {
+  const sentence = `Broker ${broker} hears too few brokers for a majority, so it does not run for leader. It waits.`
+  return { kind: 'note', atMs, broker, label: 'no majority', sentence }
 }

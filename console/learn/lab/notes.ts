@@ -52,19 +52,3 @@ export function notesOf(action: Action, before: Snapshot, leader: number | undef
       return []
   }
 }
-
-export function erasureNote(broker: number, values: readonly string[], atMs: number): Note {
-  const sentence = `Broker ${broker} erases ${listText(values.map((value) => `“${value}”`))}, which the newer leader’s log does not have.`
-  return {
-    kind: 'note',
-    atMs,
-    broker,
-    label: `${values.length > 2 ? 'records' : values.join(' ')} erased`,
-    sentence,
-  }
-}
-
-export function outnumberedNote(broker: number, atMs: number): Note {
-  const sentence = `Broker ${broker} hears too few brokers for a majority, so it does not run for leader. It waits.`
-  return { kind: 'note', atMs, broker, label: 'no majority', sentence }
-}

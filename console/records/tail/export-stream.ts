@@ -1,5 +1,5 @@
 import type { Problem } from '../../api/types.ts'
-import type { Stream, StreamLink } from '../../worker/protocol.ts'
+import type { Stream, StreamLink } from '../../api/stream-protocol.ts'
 import { csvHeader, csvLine, jsonLine } from './export-lines.ts'
 import type { TailQuery } from './messages.ts'
 import { Reader } from './reader.ts'
@@ -84,5 +84,11 @@ export function exportStream(
       if (!counts.isCut) reader.grant(performance.now())
     },
     close,
+  }
+}
+
+declare module '../../api/stream-protocol.ts' {
+  interface StreamKinds {
+    export: typeof exportStream
   }
 }

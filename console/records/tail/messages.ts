@@ -19,6 +19,13 @@ export interface TailQuery {
   readonly clock: 'stored' | 'producer'
 }
 
+/** Undefined unless the start position is a time. */
+export function timeIn(position: string | undefined): number | undefined {
+  const timeMs = position?.startsWith('time:') === true ? Date.parse(position.slice(5)) : Number.NaN
+  // Brokers accept no other years, and say so.
+  return timeMs >= 0 && timeMs < Date.UTC(10_000, 0) ? timeMs : undefined
+}
+
 /** Which rows the page shows, and how. */
 export interface TailView {
   /** If the oldest record is listed first, this index also counts the rows that have left the ring. */

@@ -1,5 +1,5 @@
 import type { Problem } from '../../api/types.ts'
-import type { Stream, StreamLink } from '../../worker/protocol.ts'
+import type { Stream, StreamLink } from '../../api/stream-protocol.ts'
 import { rasterType, textOf } from '../values/bytes.ts'
 import { formatValue, HEAD_BYTES, type Block } from '../values/format.ts'
 import { isContainer } from '../values/json.ts'
@@ -118,4 +118,10 @@ function notationsOf({ form, value }: Received): Notation[] {
   if (form === 'json' || (form === 'text' && isContainer(textOf(value)))) return ['json', 'text', 'hex']
   if (form === 'text') return ['text', 'hex']
   return rasterType(value) === undefined ? ['hex'] : ['image', 'hex']
+}
+
+declare module '../../api/stream-protocol.ts' {
+  interface StreamKinds {
+    record: typeof recordStream
+  }
 }

@@ -1,9 +1,8 @@
-import { timeIn } from '../address.ts'
 import { termsOf, type Term } from '../values/filter.ts'
 import { unquoted } from '../values/json.ts'
 import { matches } from '../values/match.ts'
 import { Misses, type Miss } from '../values/misses.ts'
-import type { KnownField, Received, TailQuery } from './messages.ts'
+import { timeIn, type KnownField, type Received, type TailQuery } from './messages.ts'
 import { searchable } from './received.ts'
 
 const FIELDS_MAX = 300

@@ -1,5 +1,5 @@
 import type { Problem, Schemas } from '../../api/types.ts'
-import type { Frame as AnyFrame, StreamLink } from '../../worker/protocol.ts'
+import type { Frame as AnyFrame, StreamLink } from '../../api/stream-protocol.ts'
 import type { Amount } from './credit.ts'
 import type { Received } from './messages.ts'
 

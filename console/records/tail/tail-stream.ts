@@ -1,4 +1,4 @@
-import type { Stream, StreamLink } from '../../worker/protocol.ts'
+import type { Stream, StreamLink } from '../../api/stream-protocol.ts'
 import type { Snapshot, TailQuery, TailView } from './messages.ts'
 import { Subscriptions } from './subscriptions.ts'
 import { Tail } from './tail.ts'
@@ -54,5 +54,11 @@ export function tailStream(
       clearTimeout(timer)
       tail.reader.close()
     },
+  }
+}
+
+declare module '../../api/stream-protocol.ts' {
+  interface StreamKinds {
+    tail: typeof tailStream
   }
 }

@@ -5,7 +5,7 @@ import { FENCED } from '../../../src/consensus/detector/seen-stores.ts'
 import { hasShrunk, STARTS_MAX, withStart } from '../../../src/consensus/detector/starts.ts'
 import { StorageLossDetector } from '../../../src/consensus/detector/storage-loss-detector.ts'
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../../src/base/ids.ts'
-import { sampleHeartbeat } from '../../support/sample-messages.ts'
+import { sampleHeartbeat } from '../paxos/sample-messages.ts'
 
 /** One run of a broker process. */
 class Process {

@@ -8,7 +8,7 @@ import { exportStream, type ExportProgress } from '../../../console/records/tail
 import type { RecordRow, Snapshot, TailQuery, TailView } from '../../../console/records/tail/messages.ts'
 import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
 import { Tail } from '../../../console/records/tail/tail.ts'
-import type { Frame, Stream } from '../../../console/worker/protocol.ts'
+import type { Frame, Stream } from '../../../console/api/stream-protocol.ts'
 import { ask } from '../../system/browser/support/sample-data.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'

@@ -10,7 +10,7 @@ import type { AnyReplica } from '../../../src/replication/hosting/group-kind.ts'
 import { Registry } from '../../../src/replication/hosting/registry.ts'
 import type { StoreStatus } from '../../../src/consensus/paxos/may-vote.ts'
 import { brokerId, groupId, storeId, type BrokerId } from '../../../src/base/ids.ts'
-import { sampleReport } from '../../support/sample-messages.ts'
+import { sampleReport } from '../../consensus/paxos/sample-messages.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 const [ONE, TWO, THREE] = [brokerId(1), brokerId(2), brokerId(3)]

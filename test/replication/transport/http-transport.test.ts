@@ -16,10 +16,10 @@ import {
   arbitraryMessage,
   comparable,
   MESSAGE_KINDS,
-} from '../../support/arbitrary-messages.ts'
+} from '../../consensus/paxos/arbitrary-messages.ts'
 import { eventually } from '../../support/eventually.ts'
 import { introduce, peersAt, startBroker, TEST_SECRET, type TestBroker } from '../../support/http-cluster.ts'
-import { SAMPLE_BALLOT, sampleAccept, sampleHeartbeat } from '../../support/sample-messages.ts'
+import { SAMPLE_BALLOT, sampleAccept, sampleHeartbeat } from '../../consensus/paxos/sample-messages.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
 
 const ONE = brokerId(1)

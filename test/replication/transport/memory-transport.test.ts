@@ -7,7 +7,7 @@ import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { peersAt, RecordingHandlers } from '../../support/http-cluster.ts'
 import { MemoryNetwork, type MemoryTransport } from '../../support/memory-transport.ts'
-import { sampleAccept, sampleHeartbeat } from '../../support/sample-messages.ts'
+import { sampleAccept, sampleHeartbeat } from '../../consensus/paxos/sample-messages.ts'
 
 const ONE = brokerId(1)
 const TWO = brokerId(2)

@@ -6,9 +6,9 @@ import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import { chainOf, FIRST_CHAIN } from '../../../src/consensus/paxos/entry.ts'
 import { messageFromJson, messageToJson } from '../../../src/replication/transport/codec/message-json.ts'
 import { slot } from '../../../src/base/ids.ts'
-import { arbitraryMessage, comparable, MESSAGE_KINDS } from '../../support/arbitrary-messages.ts'
+import { arbitraryMessage, comparable, MESSAGE_KINDS } from '../../consensus/paxos/arbitrary-messages.ts'
 import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
-import { SAMPLE_BALLOT } from '../../support/sample-messages.ts'
+import { SAMPLE_BALLOT } from '../../consensus/paxos/sample-messages.ts'
 
 const BEARER = { authorization: `Bearer ${TEST_SECRET.toString('hex')}` }
 

@@ -23,7 +23,7 @@ import {
   arbitraryHeartbeat,
   arbitraryMessage,
   MESSAGE_KINDS,
-} from '../../support/arbitrary-messages.ts'
+} from '../../consensus/paxos/arbitrary-messages.ts'
 import { ByteSource } from './byte-source.ts'
 import { mutateJson } from './json-source.ts'
 import type { FuzzTarget } from './target.ts'

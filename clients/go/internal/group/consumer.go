@@ -1,5 +1,5 @@
 // Package group tracks the leases, credit and acks of one consumer of a group. It does no I/O.
-// See "How consumers work" in clients/CONFORMANCE.md.
+// See "How consumers work" in clients/DESIGN.md.
 package group
 
 import (

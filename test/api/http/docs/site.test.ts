@@ -64,8 +64,8 @@ test('the documentation', async (t) => {
 
   await t.test('names source files instead of linking to them', () => {
     assert.match(
-      pages.get('/docs/protocol') ?? '', /<span class="source" title="src\/consensus\/paxos\/rules.ts">rules.ts</)
-      /<span class="source" title="src\/broker\/broker.ts">broker.ts</,
+      pages.get('/docs/protocol') ?? '',
+      /<span class="source" title="src\/consensus\/paxos\/rules.ts">rules.ts</,
     )
   })
 

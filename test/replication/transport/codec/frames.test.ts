@@ -28,13 +28,13 @@ import {
   arbitraryMessage,
   comparable,
   MESSAGE_KINDS,
-} from '../../../support/arbitrary-messages.ts'
+} from '../../../consensus/paxos/arbitrary-messages.ts'
 import {
   SAMPLE_BALLOT,
   sampleAccept,
   sampleHeartbeat,
   sampleReport,
-} from '../../../support/sample-messages.ts'
+} from '../../../consensus/paxos/sample-messages.ts'
 
 const GROUP = groupId(7)
 const ACCEPT = formatOfKind('accept')

@@ -1,1 +1,1 @@
-"""Consumer groups. See "How consumers work" in clients/CONFORMANCE.md."""
+"""Consumer groups. See "How consumers work" in clients/DESIGN.md."""

@@ -12,7 +12,7 @@ import okhttp3.OkHttpClient;
 
 /**
  * Hands the records of a group to any number of threads, which call {@code next} and {@code finish} in turn. Its own thread reads
- * frames, reconnects and keeps the time: extensions, time limits and the end. See "How consumers work" in clients/CONFORMANCE.md.
+ * frames, reconnects and keeps the time: extensions, time limits and the end. See "How consumers work" in clients/DESIGN.md.
  * <p>This object's lock also guards the link, the mode, and all jobs and leases. No thread holds it while it waits, or while it runs
  * the application's code.
  */

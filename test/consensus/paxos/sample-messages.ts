@@ -1,9 +1,9 @@
 import { crc32 } from 'node:zlib'
-import type { Ballot } from '../../src/consensus/paxos/ballot.ts'
-import type { Accept } from '../../src/consensus/paxos/messages.ts'
-import type { Entry } from '../../src/consensus/paxos/state.ts'
-import type { Heartbeat, StoreReport } from '../../src/consensus/detector/heartbeat.ts'
-import { brokerId, slot, storeId } from '../../src/base/ids.ts'
+import type { Ballot } from '../../../src/consensus/paxos/ballot.ts'
+import type { Accept } from '../../../src/consensus/paxos/messages.ts'
+import type { Entry } from '../../../src/consensus/paxos/state.ts'
+import type { Heartbeat, StoreReport } from '../../../src/consensus/detector/heartbeat.ts'
+import { brokerId, slot, storeId } from '../../../src/base/ids.ts'
 
 export const SAMPLE_BALLOT: Ballot = { config: 1, round: 4, broker: brokerId(2) }
 

@@ -1,5 +1,5 @@
-import type { Problem } from '../api/types.ts'
-import type { Stream, StreamLink } from './protocol.ts'
+import type { Problem } from './types.ts'
+import type { Stream, StreamLink } from './stream-protocol.ts'
 
 const RETRY_MS = 1_000
 
@@ -38,5 +38,11 @@ export function feedStream(request: FeedRequest, link: StreamLink<FeedUpdate>): 
       }
     },
     close: () => clearTimeout(retry),
+  }
+}
+
+declare module './stream-protocol.ts' {
+  interface StreamKinds {
+    feed: typeof feedStream
   }
 }

@@ -41,3 +41,14 @@ export interface Stream<Command> {
   /** The worker unsubscribes; the stream only has to stop its timers. */
   close?(): void
 }
+
+/** The function that creates each kind of stream. The module of a stream adds its kind here, and the worker lists them all. */
+export interface StreamKinds {}
+
+/** What the page sends to a kind of stream, and what it gets back. */
+export type StreamTypes<Kind extends keyof StreamKinds> = StreamKinds[Kind] extends (
+  request: infer Request,
+  link: StreamLink<infer Update>,
+) => Stream<infer Command>
+  ? { request: Request; update: Update; command: Command }
+  : never
