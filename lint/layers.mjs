@@ -28,7 +28,7 @@ export const ORDER = {
     'shell',
     'docs',
   ],
-  'console/records': ['values', ['tail', 'produce']],
+  'console/records': ['values', 'tail', 'produce'],
 }
 
 const inside = (folder, names) => names.split(' ').map((name) => `${folder}/${name}`)
