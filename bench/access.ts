@@ -11,7 +11,7 @@ import { benchOptions } from './support/options.ts'
 /**
  * Measures what credentials add to a request, and whether the time of a rejection reveals anything. The gateway, the
  * socket and access control are real. The log is a stub, because the noise of a disk is far larger than these
- * differences. `npm run bench:access [-- --rounds 300 --requests 128]`
+ * differences. `npm run bench -- access [--rounds 300 --requests 128]`
  */
 const { rounds, requests } = benchOptions({ rounds: 300, requests: 128 }).counts
 const WARM_UP_ROUNDS = 100

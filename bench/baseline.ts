@@ -10,7 +10,7 @@ import { withCluster, saveResult } from './support/run.ts'
 /**
  * Measures three brokers and their clients on this machine. Absolute figures from a shared machine mean little, so the
  * fsync time is printed as a reference.
- * `npm run bench:baseline [-- --rounds 3]`
+ * `npm run bench -- baseline [--rounds 3]`
  */
 const ROUND_MS = 4_000
 const WARM_UP_MS = 2_000

@@ -10,7 +10,7 @@ import { withCluster } from './support/run.ts'
  * How fast does a broker serve old records from disk, and how does that affect subscribers at the tail? Fills a
  * partition with 1 KiB records. Then measures the delivery latency before, while and after `--readers` binary sessions
  * read from the beginning.
- * `npm run bench:catch-up [-- --bytes 2GiB --readers 2 --seconds 4]`
+ * `npm run bench -- catch-up [--bytes 2GiB --readers 2 --seconds 4]`
  */
 const TOPIC = 'catch-up'
 const VALUE_BYTES = 1024

@@ -13,7 +13,7 @@ import { withCluster } from './support/run.ts'
 /**
  * Measures the console in Chromium against three brokers: the time to the first picture, the bytes transferred, the
  * brokers' CPU for one open page, and long tasks during a flood of records.
- * `npm run bench:console [-- --rate 5000 --seconds 10 --flood]`, where `--flood` skips everything else.
+ * `npm run bench -- console [--rate 5000 --seconds 10 --flood]`, where `--flood` skips everything else.
  * With `--minutes N`, it instead watches the heaps of each screen's page and worker, at 500 records per second unless `--rate` is given.
  */
 const isSoak = process.argv.some((argument) => argument.startsWith('--minutes'))

@@ -11,7 +11,7 @@ import { benchOptions } from './support/options.ts'
 /**
  * Does an acknowledgement ever precede the fdatasync of a majority? Produces one record at a time under strace. Between
  * each request and the system call that writes its 201, two of three brokers must run a whole fdatasync.
- * `npm run bench:durability [-- --records 200]`
+ * `npm run bench -- durability [--records 200]`
  */
 const TOPIC = 'durability'
 const MAJORITY = 2

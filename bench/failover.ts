@@ -14,7 +14,7 @@ import { withCluster } from './support/run.ts'
  * Kills a topic's leader repeatedly under load. How long do acknowledgements pause, and are records lost, duplicated or
  * reordered? `--silent` uses SIGSTOP, so that only a timeout detects the failure. `--led` adds that many idle
  * partitions per broker.
- * `npm run bench:failover [-- --times 20] [--silent] [--led 1000]`
+ * `npm run bench -- failover [--times 20] [--silent] [--led 1000]`
  */
 const TOPIC = 'failover'
 const BROKERS = 3

@@ -12,7 +12,7 @@ import { withCluster } from './support/run.ts'
 /**
  * Writes much data through `ingest`, and reads it back through `stream`, a binary session and `synod topic export`. The
  * data must match, and memory must not grow with its size. Files that LevelDB maps are reported separately.
- * `npm run bench:gigabyte [-- --bytes 1GiB --value 16KiB]`
+ * `npm run bench -- gigabyte [--bytes 1GiB --value 16KiB]`
  */
 const TOPIC = 'bytes'
 const CLIENT = fileURLToPath(new URL('support/gigabyte-client.js', import.meta.url))

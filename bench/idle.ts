@@ -11,7 +11,7 @@ import { framesSent, ledBy } from './support/metrics.ts'
 /**
  * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers. It
  * also measures the statistics of all topics.
- * `npm run bench:idle [-- --topics 1000 --brokers 3]`
+ * `npm run bench -- idle [--topics 1000 --brokers 3]`
  */
 const CREATING_AT_ONCE = 16
 const QUIET_MS = 15_000

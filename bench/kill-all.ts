@@ -10,7 +10,7 @@ import { acknowledged } from './support/partition-load.ts'
 
 /**
  * Repeatedly kills all brokers at once under load. At the end, each must serve every acknowledged record.
- * `npm run bench:kill-all [-- --times 10]`
+ * `npm run bench -- kill-all [--times 10]`
  */
 const TOPIC = 'kill-all'
 const PARTITIONS = 3

@@ -10,7 +10,7 @@ import { withCluster } from './support/run.ts'
 /**
  * How does a broker behave under overload? Measures its peak in a closed loop, offers `--times` that rate in an open
  * loop, then measures the peak again to see that it recovers. The load generator shares the CPU with the brokers.
- * `npm run bench:overload [-- --times 3 --records 100 --in-flight 16 --seconds 10 --connections 2000]`
+ * `npm run bench -- overload [--times 3 --records 100 --in-flight 16 --seconds 10 --connections 2000]`
  */
 const WARM_UP_MS = 6_000
 const PEAK_MS = 5_000

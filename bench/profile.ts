@@ -12,7 +12,7 @@ import { saveResult } from './support/run.ts'
 /**
  * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes
  * `bench/results/leader.cpuprofile` for the browser's developer tools or https://www.speedscope.app.
- * `npm run bench:profile [-- --seconds 5 --records 1 --in-flight 64 --partitions 1]`
+ * `npm run bench -- profile [--seconds 5 --records 1 --in-flight 64 --partitions 1]`
  */
 const WARM_UP_SECONDS = 3
 const SAMPLE_US = 500

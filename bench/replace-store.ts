@@ -12,7 +12,7 @@ import { withCluster } from './support/run.ts'
 /**
  * One of three brokers loses its disk under load. How long until it votes in all partitions again, what is the
  * throughput meanwhile, and is anything lost? The time includes the 5 s restart delay of `synod dev`.
- * `npm run bench:replace-store [-- --partitions 100] [--kilobytes 100]` (initial data per partition)
+ * `npm run bench -- replace-store [--partitions 100] [--kilobytes 100]` (initial data per partition)
  */
 const TOPIC = 'replace'
 const LOST = '3'

@@ -13,7 +13,7 @@ import { acknowledged, fill, phase } from './support/partition-load.ts'
 /**
  * Grows a cluster from three to five brokers, rebalances all partitions and shrinks it again, under load. How long does
  * that take, what is the throughput meanwhile, and are records lost, duplicated or reordered?
- * `npm run bench:resize [-- --partitions 200] [--kilobytes 100]` (initial data per partition)
+ * `npm run bench -- resize [--partitions 200] [--kilobytes 100]` (initial data per partition)
  */
 const TOPIC = 'resize'
 /** Concurrent moves. */

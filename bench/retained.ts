@@ -14,7 +14,7 @@ import { quantities } from './support/options.ts'
 /**
  * Does retained data slow down new writes? Fills a topic in steps. After each, reports W1, the longest gap between
  * responses, and write amplification. Then measures W1 while everything is trimmed, and the time to restart.
- * `npm run bench:retained [-- --bytes 10GiB --partitions 6 --steps 10]`
+ * `npm run bench -- retained [--bytes 10GiB --partitions 6 --steps 10]`
  */
 const TOPIC = 'retained'
 const FILL = { records: 100, inFlight: 16, durationMs: 2_000 }

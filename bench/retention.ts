@@ -7,7 +7,7 @@ import { withCluster } from './support/run.ts'
 /**
  * Does retention bound disk usage under full load? Produces batches of 100 records of 1 KiB, 16 in flight. Every 10 s,
  * prints the disk usage of all three brokers and the longest gap between responses.
- * `npm run bench:retention [-- --partitions 6 --retained 64MiB --seconds 120]`
+ * `npm run bench -- retention [--partitions 6 --retained 64MiB --seconds 120]`
  */
 const TOPIC = 'retention'
 const LOAD = { records: 100, inFlight: 16, durationMs: 10_000 }

@@ -16,7 +16,7 @@ import { withCluster } from './support/run.ts'
  * The table shows the latest such time among the records that a broker accepted from the key, or delivered to it,
  * relative to the response to the revocation. A positive number fails the run. `--idle` adds that many sessions of the
  * key to each broker.
- * `npm run bench:revocation [-- --times 10] [--seconds 2] [--idle 5000]`
+ * `npm run bench -- revocation [--times 10] [--seconds 2] [--idle 5000]`
  */
 const IN_FLIGHT = 4
 /** Another key keeps producing for this long after the revocation, so that there is something to leak. */

@@ -11,7 +11,7 @@ import { benchOptions } from './support/options.ts'
 /**
  * Restarts each broker gracefully under load. Does a request to a live broker fail, and how long does the slowest one
  * take? Producers do not retry.
- * `npm run bench:rolling-restart [-- --rounds 3]`
+ * `npm run bench -- rolling-restart [--rounds 3]`
  */
 const TOPIC = 'rolling'
 const PARTITIONS = 6

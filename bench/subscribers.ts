@@ -17,7 +17,7 @@ import { numberedValue } from './support/subscriber-sockets.ts'
  * Runs many WebSocket subscribers on one of three brokers. Four phases alternate without and with idlers: subscribers
  * that start at a backlog and do not read until the phase ends. In phases longer than 40 s, the broker may disconnect
  * them. Delays run from produce to arrival. Memory excludes mapped files.
- * `npm run bench:subscribers [-- --sockets 10000 --not-reading 0.1 --per-second 5 --seconds 50]`
+ * `npm run bench -- subscribers [--sockets 10000 --not-reading 0.1 --per-second 5 --seconds 50]`
  */
 const PROCESSES = 4
 const VALUE_BYTES = 256

@@ -46,7 +46,7 @@ export function openSteps(root: string, version: string, git: (...args: string[]
     ],
     [
       existsSync(join(root, 'test/system/upgrade/recordings', `${version}.tgz`)),
-      `Record a data folder for later versions to read: npm run record-data -- ${version}`,
+      `Record a data folder for later versions to read: npm run generate -- recording ${version}`,
     ],
     [git('status', '--porcelain') === '', 'Commit all changes.'],
     [git('tag', '--points-at', 'HEAD', `v${version}`) !== '', `Tag the commit: git tag --sign v${version}`],

@@ -8,7 +8,7 @@ import { withCluster } from '../support/run.ts'
  * Does a flood crowd out a modest caller? Measures a broker's peak, then three keys together offer `--times` that rate,
  * while a fourth asks for an eighth of the peak. It runs twice: first all four share one key, so the broker cannot
  * distinguish them, then each has its own. No key has limits.
- * `npm run bench:fairness [-- --times 3 --records 100 --seconds 10 --connections 700]`
+ * `npm run bench -- fairness [--times 3 --records 100 --seconds 10 --connections 700]`
  */
 const FLOODS = 3
 const MODEST_SHARE = 1 / 8

@@ -9,7 +9,7 @@ import { withCluster } from '../support/run.ts'
  * Can hostile connections harm a modest caller? They send, hold and stall at one of three brokers in every way of attacks.ts, as
  * strangers and with three keys that have no limits, and return when they are disconnected. Meanwhile a fourth key produces and
  * reads. It exits with 1 if one of that key's requests fails, or the broker's memory exceeds its setting.
- * `npm run bench:hostile [-- --connections 2000 --seconds 60 --memory 1024]`, with the memory in MiB. ONLY=words selects attacks.
+ * `npm run bench -- hostile [--connections 2000 --seconds 60 --memory 1024]`, with the memory in MiB. ONLY=words selects attacks.
  * With NEIGHBOURS=1, an eighth of the attackers use the modest key's address.
  */
 const { counts } = benchOptions({ connections: 2_000, seconds: 60, memory: 1_024 })

@@ -1,5 +1,5 @@
 // Floods one broker with forged credentials while a client with a valid JWT produces. Wrong keys cost no cryptography, so
-// they show what any flood does. Usage: npm run bench:jwt-flood -- [connections] [seconds]
+// they show what any flood does. Usage: npm run bench -- jwt-flood [connections] [seconds]
 import { mkdtempSync, rmSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,6 @@
 // Starts 2,000 TLS handshakes at once at one of three brokers, in each of the ways that a client can time them. Reports
 // the longest gap between heartbeats, whether a broker was suspected, and how long an ordinary new client waited.
-// npm run bench:tls-storm -- [--handshakes 2000] [--internal]
+// npm run bench -- tls-storm [--handshakes 2000] [--internal]
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'

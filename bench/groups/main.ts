@@ -1,5 +1,5 @@
 // Measures consumer groups, each part on three new brokers. Without a switch, all parts run.
-// `npm run bench:groups [-- --throughput --latency --idle --failover]`
+// `npm run bench -- groups [--throughput --latency --idle --failover]`
 import { benchOptions } from '../support/options.ts'
 import { withCluster } from '../support/run.ts'
 import { failover } from './failover.ts'

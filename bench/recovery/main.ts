@@ -7,7 +7,7 @@ import { benchOptions } from '../support/options.ts'
 /**
  * Two of three, and two of five brokers lose their disks under load, and the commands of the manual recover the cluster.
  * Afterwards every partition must take writes and have its replicas, and only what the dry run named may be lost.
- * `npm run bench:recovery [-- --times 20]`
+ * `npm run bench -- recovery [--times 20]`
  */
 const { times } = benchOptions({ times: 20 }).counts
 const seconds = (ms: number) => `${(ms / 1_000).toFixed(1)} s`

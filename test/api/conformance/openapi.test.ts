@@ -41,13 +41,17 @@ test('the checked-in OpenAPI document is up to date', () => {
   assert.equal(
     checkedIn,
     toYaml(openapiDocument(ENDPOINTS)),
-    'Run `npm run openapi` and look at the difference.',
+    'Run `npm run generate -- api` and look at the difference.',
   )
 })
 
 test('the checked-in AsyncAPI document is up to date', () => {
   const frames = readFileSync('openapi/asyncapi.yaml', 'utf8')
-  assert.equal(frames, toYaml(asyncapiDocument()), 'Run `npm run openapi` and look at the difference.')
+  assert.equal(
+    frames,
+    toYaml(asyncapiDocument()),
+    'Run `npm run generate -- api` and look at the difference.',
+  )
 })
 
 test('every frame is an AsyncAPI message, with the same schema in both documents', () => {

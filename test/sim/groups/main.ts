@@ -3,4 +3,4 @@ import { HOST_MUTANTS } from './mutants/host-mutants.ts'
 import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
 import { runGroups } from './run-groups.ts'
 
-process.exitCode = await runCommand('npm run sim:groups', runGroups, [...HOST_MUTANTS, ...MACHINE_MUTANTS])
+process.exitCode = await runCommand('npm run sim -- groups', runGroups, [...HOST_MUTANTS, ...MACHINE_MUTANTS])

@@ -8,7 +8,7 @@ import { ATTACKS } from './attacks.ts'
 import { Siege } from './siege.ts'
 import { assertUnharmed } from './support.ts'
 
-/** These pools are too large to fill here. Their rules have tests of their own, and `npm run bench:hostile` fills them. */
+/** These pools are too large to fill here. Their rules have tests of their own, and `npm run bench -- hostile` fills them. */
 const LARGE_POOLS = ['public-connections', 'internal-connections', 'waiting-sessions']
 /** Together they hold well over each pool. The slowest to fill is `backlogs`, because the kernel first takes megabytes for each. */
 const ATTACKERS = 54

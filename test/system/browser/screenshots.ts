@@ -1,6 +1,6 @@
 // For looking at the console. Build first.
-//   npm run screenshots -- --serve                   a cluster with sample data and traffic, until Ctrl-C
-//   npm run screenshots -- [--out FOLDER] [--only light|dark|phone] URL …
+//   npm run generate -- screenshots --serve                   a cluster with sample data and traffic, until Ctrl-C
+//   npm run generate -- screenshots [--out FOLDER] [--only light|dark|phone] URL …
 // The second form saves a picture of each page in each look, and prints its faults and accessibility findings.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

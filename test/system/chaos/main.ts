@@ -7,7 +7,7 @@ import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
-const USAGE = `npm run chaos -- --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--keep]
+const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
 --groups adds consumer groups, and kills and freezes their workers, members and coordinators.

@@ -7,7 +7,7 @@ import { runFlips } from './run-flips.ts'
 
 const SEED = 11
 
-/** Flips each kind of file once, then some on two brokers at once. `npm run flips` runs any number of flips. */
+/** Flips each kind of file once, then some on two brokers at once. `npm run stress -- flips` runs any number of flips. */
 for (const [victims, count] of [
   [1, KINDS.length],
   [2, 6],

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { countOf, formatOutcomes } from './outcomes.ts'
 import { runFlips } from './run-flips.ts'
 
-const USAGE = 'npm run flips -- [COUNT] [SEED] [VICTIMS: 1 of three brokers or 2 of five]'
+const USAGE = 'npm run stress -- flips [COUNT] [SEED] [VICTIMS: 1 of three brokers or 2 of five]'
 
 /** Prints one line per flip, then a table by kind of file. Keeps the folders after a failure. */
 async function main(): Promise<number> {

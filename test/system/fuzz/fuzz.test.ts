@@ -1,7 +1,7 @@
 import { test } from 'node:test'
 import { TARGETS } from './targets.ts'
 
-/** A fixed seed keeps unrelated changes from failing this test. `npm run fuzz` explores other seeds. */
+/** A fixed seed keeps unrelated changes from failing this test. `npm run stress -- fuzz` explores other seeds. */
 const SEED = 20_261_122
 
 for (const target of TARGETS) {

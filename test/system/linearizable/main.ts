@@ -19,7 +19,7 @@ import { TopicClients } from './topic-clients.ts'
 /**
  * Checks with Porcupine (Go) that topic operations and linearizable reads of partition ends are linearizable under
  * kills, pauses and network partitions.
- * Usage: `npm run linearizable -- --minutes 2 [--brokers 3] [--seed S] [--keep]`.
+ * Usage: `npm run stress -- linearizable --minutes 2 [--brokers 3] [--seed S] [--keep]`.
  */
 const CHECKER = fileURLToPath(new URL('../../../../test/system/linearizable/checker', import.meta.url))
 const TOPIC = 'ends'

@@ -23,7 +23,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   gitleaks: checkWithGitleaks,
 }
 
-const USAGE = `npm run test:outside -- [${Object.keys(CHECKS).join('] [')}] [--all-required]
+const USAGE = `npm run stress -- outside [${Object.keys(CHECKS).join('] [')}] [--all-required]
 Programs of others look at a cluster of three brokers; all of them, or those that are named. test/system/outside/README.md says more.
 --all-required: a check whose tools are not here fails, instead of being named.`
 

@@ -12,7 +12,7 @@ const SLOW = ['installed', 'production', 'kubernetes']
 const { values, positionals } = parseArgs({ options: { all: { type: 'boolean' } }, allowPositionals: true })
 const names = positionals.length > 0 ? positionals : [...QUICK, ...(values.all === true ? SLOW : [])]
 if (names.some((name) => ![...QUICK, ...SLOW].includes(name))) {
-  console.error(`Usage: npm run test:packages -- [--all] [${[...QUICK, ...SLOW].join('] [')}]`)
+  console.error(`Usage: npm run stress -- packages [--all] [${[...QUICK, ...SLOW].join('] [')}]`)
   process.exit(2)
 }
 if (values.all === true) process.env['TOOLS_REQUIRED'] = '1'

@@ -1,4 +1,4 @@
-/** `npm run record-data -- NAME` records a data folder and a metadata log of this version, for all later versions to read. */
+/** `npm run generate -- recording NAME` records a data folder and a metadata log of this version, for all later versions to read. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { replaySteps, SAMPLE_LOG } from './metadata-log.ts'
 import { contents, fill, RECORDINGS } from './recording.ts'
 
 const [name] = process.argv.slice(2)
-assert.ok(name !== undefined, 'Name the recording: npm run record-data -- 0.2.0')
+assert.ok(name !== undefined, 'Name the recording: npm run generate -- recording 0.2.0')
 const steps = replaySteps(SAMPLE_LOG).map((step) => `${JSON.stringify(step)}\n`)
 writeFileSync(join(RECORDINGS, `${name}.ndjson`), steps.join(''), { flag: 'wx' })
 const folder = mkdtempSync(join(tmpdir(), 'synod-recording-'))

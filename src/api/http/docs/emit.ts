@@ -5,7 +5,7 @@ import { asyncapiDocument } from './asyncapi.ts'
 import { openapiDocument, toYaml } from './document.ts'
 import { ENDPOINTS } from '../routes/index.ts'
 
-/** `npm run openapi`: writes the checked-in documents to the given folder (default: openapi). */
+/** `npm run generate -- api`: writes the checked-in documents to the given folder (default: openapi). */
 const folder = process.argv[2] ?? 'openapi'
 for (const [name, text] of [
   ['openapi.yaml', toYaml(openapiDocument(ENDPOINTS))],

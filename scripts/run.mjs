@@ -1,0 +1,115 @@
+// Builds the project and runs one of its programs. Usage: node scripts/run.mjs KIND [NAME] [ARGUMENT ...]
+import { execSync } from 'node:child_process'
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+/** By npm script and name: the module in dist, and what it does. */
+const PROGRAMS = {
+  sim: {
+    core: ['test/sim/core/main', 'Paxos, replicas and storage under faults that a seed chooses'],
+    brokers: ['test/sim/brokers/main', 'whole brokers, with producers, readers and an operator'],
+    groups: ['test/sim/groups/main', 'the same with consumer groups and their workers'],
+    keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
+  },
+  stress: {
+    chaos: [
+      'test/system/chaos/main',
+      'kills, pauses and cuts off real brokers, damages their disks, and checks the history',
+    ],
+    flips: ['test/system/flips/main', 'flips bits in every kind of file of real brokers'],
+    fuzz: ['test/system/fuzz/main', 'sends odd bytes, bodies and frames'],
+    linearizable: ['test/system/linearizable/main', 'checks linearizable reads with Porcupine (needs Go)'],
+    outside: [
+      'test/system/outside/main',
+      'runs Schemathesis, Autobahn, Chromium, Prometheus and four proxies against brokers',
+    ],
+    packages: [
+      'test/system/packages/main',
+      'builds and runs the packages; --all also installs them (needs root)',
+    ],
+  },
+  bench: {
+    compare: [
+      'bench/compare/main',
+      'the workloads W1, W2 … against other systems, or --against another checkout',
+    ],
+    access: [
+      'bench/access',
+      'what a key adds to a produce, and whether the time of a rejection reveals anything',
+    ],
+    baseline: ['bench/baseline', 'throughput and latency of three brokers on this machine'],
+    'catch-up': ['bench/catch-up', 'reading from the beginning, and its effect on readers at the end'],
+    console: ['bench/console', 'the console in Chromium: load time, bytes, long tasks, CPU and memory'],
+    durability: ['bench/durability', 'no receipt before the fdatasync of a majority (needs strace)'],
+    failover: ['bench/failover', 'kill -9 of the leader under load'],
+    fairness: [
+      'bench/floods/fairness',
+      'three keys flood a broker: how often a modest fourth one is refused',
+    ],
+    gigabyte: ['bench/gigabyte', '1 GiB in and out again: the same bytes, and flat memory'],
+    groups: ['bench/groups/main', 'consumer groups: throughput, latency, idle members, a killed coordinator'],
+    hostile: [
+      'bench/floods/hostile',
+      '2,000 connections send, hold and stall, while a modest key produces and reads',
+    ],
+    idle: ['bench/idle', 'what 1,000 idle topics cost'],
+    'jwt-flood': ['bench/floods/jwt-flood', 'produce latency during a flood of forged JWTs'],
+    'kill-all': ['bench/kill-all', 'kill -9 of all brokers under load'],
+    overload: ['bench/overload', 'throughput and memory when a broker is offered more than it can store'],
+    profile: ['bench/profile', 'where the leader spends its CPU time'],
+    recovery: [
+      'bench/recovery/main',
+      'a majority of disks is lost under load, and the commands of the manual recover',
+    ],
+    'replace-store': [
+      'bench/replace-store',
+      'a disk is lost under load, and its broker votes again with an empty one',
+    ],
+    resize: ['bench/resize', 'three brokers grow to five and shrink again under load'],
+    retained: ['bench/retained', 'whether retained data slows down new writes'],
+    retention: ['bench/retention', 'whether retention bounds the use of the disk under full load'],
+    revocation: ['bench/revocation', 'a key is revoked under load: the last record that it wrote or read'],
+    'rolling-restart': ['bench/rolling-restart', 'each broker is stopped and started again under load'],
+    scale: ['bench/scale', 'the tables of docs/scale.md'],
+    subscribers: [
+      'bench/subscribers',
+      '10,000 WebSocket subscribers on one broker, of which a tenth do not read',
+    ],
+    'tls-storm': [
+      'bench/floods/tls-storm',
+      '2,000 TLS handshakes at once: the longest gap between heartbeats',
+    ],
+  },
+  generate: {
+    api: [
+      'src/api/http/docs/emit',
+      'the OpenAPI and AsyncAPI documents, and the generated clients that are checked in',
+    ],
+    recording: ['test/system/upgrade/main', 'a data folder that all later versions must read'],
+    screenshots: [
+      'test/system/browser/screenshots',
+      'a cluster with sample data, and pictures of the console',
+    ],
+  },
+}
+/** Arguments that begin with no name, such as a seed, go to these. */
+const DEFAULTS = { sim: 'core', bench: 'compare' }
+
+const [kind, ...words] = process.argv.slice(2)
+const programs = PROGRAMS[kind]
+const isNamed = Object.hasOwn(programs, words[0])
+const name = isNamed ? words.shift() : /^(?:-|W?\d)/.test(words[0] ?? '') ? DEFAULTS[kind] : undefined
+
+if (name === undefined) {
+  if (words.length > 0) console.error(`There is no program '${words[0]}'.\n`)
+  console.log(`Usage: npm run ${kind} -- NAME [ARGUMENT ...]\n`)
+  for (const [each, [, purpose]] of Object.entries(programs)) console.log(`  ${each.padEnd(17)}${purpose}`)
+  process.exit(words.length > 0 ? 2 : 0)
+}
+
+execSync('npm run --silent build', { stdio: 'inherit' })
+// The program runs in this process, so that it gets the signals.
+const file = resolve('dist', `${programs[name][0]}.js`)
+process.argv.splice(1, Infinity, file, ...words)
+await import(pathToFileURL(file).href)
+if (name === 'api') execSync('clients/generate.sh', { stdio: 'inherit' })
