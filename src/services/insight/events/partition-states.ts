@@ -2,7 +2,7 @@ import type { ClusterSnapshot, CopiesCount, PartitionSummary } from '../port/clu
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import { inSyncNeeded } from '../../../base/majority.ts'
 import { isInternalTopic, type Topic } from '../../../base/topic.ts'
-import type { LedPartition } from './peer-reports.ts'
+import type { LedPartition } from '../peer-reports.ts'
 
 /** Above this number, a snapshot only counts the partitions. */
 const LISTED_PARTITIONS_MAX = 200

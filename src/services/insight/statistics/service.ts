@@ -5,11 +5,11 @@ import { sharedRun } from '../../../base/time/shared-run.ts'
 import { Throttle } from '../../../base/time/throttle.ts'
 import { askAll } from './ask.ts'
 import { currentRate } from './counts.ts'
-import { HistogramReader } from './histogram.ts'
+import { HistogramReader } from '../histogram.ts'
 import type { BrokerStats, Statistics } from '../port/statistics.ts'
-import { RateReader } from './rates.ts'
+import { RateReader } from '../statistics.ts'
 import type { Sources } from './sources.ts'
-import { Survey, topicStats } from './survey.ts'
+import { Survey, topicStats } from '../cluster-view.ts'
 
 export function statisticsService(sources: Sources): Statistics {
   const throttle = new Throttle(sources.clock)

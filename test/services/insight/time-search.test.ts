@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import { bucketsOf, edgesOf } from '../../../../src/services/insight/statistics/buckets.ts'
-import { offsetsAt } from '../../../../src/services/insight/statistics/time-search.ts'
-import type { OffsetMark } from '../../../../src/replication/storage/log-store.ts'
-import { slot } from '../../../../src/base/ids.ts'
+import { bucketsOf, edgesOf } from '../../../src/services/insight/statistics/buckets.ts'
+import { offsetsAt } from '../../../src/services/insight/time-search.ts'
+import type { OffsetMark } from '../../../src/replication/storage/log-store.ts'
+import { slot } from '../../../src/base/ids.ts'
 
 function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number])[], trimmedCount = 0) {
   let [end, timeMs] = [0, 1_000]

@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { json, type Call } from '../../../replication/routing/call.ts'
-import type { CallTable } from '../../../replication/routing/call-table.ts'
-import type { Clock } from '../../../base/time/clock.ts'
-import { Waiters } from '../../../base/time/waiters.ts'
-import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../base/ids.ts'
-import type { KeyedChange } from './change-log.ts'
+import { json, type Call } from '../../replication/routing/call.ts'
+import type { CallTable } from '../../replication/routing/call-table.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { Waiters } from '../../base/time/waiters.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
+import type { KeyedChange } from './events/change-log.ts'
 
 /** How long a peer holds a request while it has no news. */
 export const POLL_MS = 10_000

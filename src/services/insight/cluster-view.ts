@@ -1,13 +1,13 @@
-import { Partition } from '../../log/replica/partition.ts'
-import { intervalAt } from '../../log/replica/rate-history.ts'
-import { json, type Call } from '../../../replication/routing/call.ts'
-import { sharedRun } from '../../../base/time/shared-run.ts'
-import type { BrokerId, GroupId } from '../../../base/ids.ts'
-import type { Topic } from '../../../base/topic.ts'
-import { askAll } from './ask.ts'
-import { currentRate } from './counts.ts'
-import type { TopicStats } from '../port/statistics.ts'
-import type { Sources } from './sources.ts'
+import { Partition } from '../log/partition.ts'
+import { intervalAt } from '../log/rate-history.ts'
+import { json, type Call } from '../../replication/routing/call.ts'
+import { sharedRun } from '../../base/time/shared-run.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import type { Topic } from '../../base/topic.ts'
+import { askAll } from './statistics/ask.ts'
+import { currentRate } from './statistics/counts.ts'
+import type { TopicStats } from './port/statistics.ts'
+import type { Sources } from './statistics/sources.ts'
 
 /** A survey is reused for this long per replica in it: 10 ms for 50 replicas, and 4 s for 20,000. */
 const CACHE_MS_PER_REPLICA = 0.2

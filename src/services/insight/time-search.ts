@@ -1,4 +1,4 @@
-import type { OffsetMark } from '../../../replication/storage/log-store.ts'
+import type { OffsetMark } from '../../replication/storage/log-store.ts'
 
 /** One row of the index holds this many batches, so reading them costs no more than reading one. */
 const MARKS_PER_READ = 32

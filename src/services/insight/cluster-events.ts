@@ -1,7 +1,7 @@
-import type { Registry } from '../../../replication/hosting/registry.ts'
-import type { Router } from '../../../replication/routing/router.ts'
-import { Throttle } from '../../../base/time/throttle.ts'
-import { Waiters } from '../../../base/time/waiters.ts'
+import type { Registry } from '../../replication/hosting/registry.ts'
+import type { Router } from '../../replication/routing/router.ts'
+import { Throttle } from '../../base/time/throttle.ts'
+import { Waiters } from '../../base/time/waiters.ts'
 import type {
   BrokerChange,
   BrokerSummary,
@@ -9,14 +9,14 @@ import type {
   ClusterEvent,
   ClusterFeedOptions,
   ClusterSnapshot,
-} from '../port/cluster-events.ts'
-import type { Feed } from '../port/feed.ts'
-import type { BrokerId } from '../../../base/ids.ts'
-import { majority } from '../../../base/majority.ts'
-import { ChangeLog, isSecondHand, type KeyedChange } from './change-log.ts'
-import { PartitionStates } from './partition-states.ts'
+} from './port/cluster-events.ts'
+import type { Feed } from './port/feed.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import { majority } from '../../base/majority.ts'
+import { ChangeLog, isSecondHand, type KeyedChange } from './events/change-log.ts'
+import { PartitionStates } from './events/partition-states.ts'
 import { PeerReports, POLL_MS, type LedPartition, type Position, type Report } from './peer-reports.ts'
-import { ChangeRecorder, type RecorderParts } from './change-recorder.ts'
+import { ChangeRecorder, type RecorderParts } from './changes.ts'
 
 /** A stalled peer must not delay the first snapshot for long. */
 const FIRST_REPORTS_MS = 500

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { withTopic } from '../with-topic.ts'
+import { withTopic } from '../../replication/with-topic.ts'
 
 test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
-import type { ClusterEventJson } from '../../../../src/api/http/feeds/cluster-feed.ts'
-import { EVENT_SCHEMAS } from '../../../../src/api/http/feeds/feeds.ts'
-import { bearer, startSecured } from '../../access/secured-cluster.ts'
-import { SessionClient } from '../../../api/http/ws/session-client.ts'
-import { within } from '../../../support/eventually.ts'
-import { pluck } from '../../../support/lists.ts'
+import type { ClusterEventJson } from '../../../src/api/http/feeds/cluster-schemas.ts'
+import { EVENT_SCHEMAS } from '../../../src/api/http/feeds/feeds.ts'
+import { bearer, startSecured } from '../access/secured-cluster.ts'
+import { SessionClient } from '../../api/http/ws/session-client.ts'
+import { within } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 
 type EventOf<Type> = Extract<ClusterEventJson, { type: Type }>
 

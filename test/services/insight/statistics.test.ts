@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import type { HistogramQuery, RatesQuery } from '../../../../src/services/insight/port/statistics.ts'
-import type { Topic } from '../../../../src/base/topic.ts'
-import { TestCluster } from '../../../support/cluster.ts'
+import type { HistogramQuery, RatesQuery } from '../../../src/services/insight/port/statistics.ts'
+import type { Topic } from '../../../src/base/topic.ts'
+import { TestCluster } from '../../support/cluster.ts'
 
 const WHOLE: HistogramQuery = { partition: undefined, fromMs: undefined, toMs: undefined, bucketsMax: 100 }
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0)
