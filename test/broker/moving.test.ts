@@ -135,7 +135,7 @@ test('an operation ends although its controller dies in the middle', async (t) =
   const topic = await cluster.topic('orders', {}, 6)
   for (const { partition } of topic.partitions)
     await cluster.finish(cluster.append(1, topic, `before ${partition}`, { partition }))
-  const controller = Number(cluster.services(1).status.controller()!)
+  const controller = Number(cluster.ports(1).cluster.controller()!)
   const leaving = [1, 2, 3].find((id) => id !== controller)!
   const at = [1, 2, 3].find((id) => id !== controller && id !== leaving)!
   const operation = await cluster.finish(cluster.services(at).operations.drain(brokerId(leaving)))

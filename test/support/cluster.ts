@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
+import type { Ports } from '../../src/api/service/ports.ts'
 import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { SynodError, type ErrorCode } from '../../src/base/errors.ts'
@@ -67,6 +68,11 @@ export class TestCluster {
 
   services(id: number): Provided {
     return this.broker(id).services
+  }
+
+  /** What the API of this broker would call. */
+  ports(id: number): Ports {
+    return this.broker(id).composition.ports
   }
 
   disk(id: number): TestDisk {

@@ -275,6 +275,8 @@ export class Peers {
     return broker === this.#self || this.#heartbeats.votesWith(broker, member && storeId(member.store))
   }
 
+  readonly isFull = (broker: BrokerId): boolean => this.#heartbeats.isFull(broker)
+
   /** The registered store of this member is being replaced, or was given up. */
   readonly isStoreLost = (broker: BrokerId): boolean => {
     const { store, pendingStore } = this.#metadata.broker(broker)!

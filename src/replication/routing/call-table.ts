@@ -89,6 +89,37 @@ export class CallTable {
     return (await this.askAll([broker], call, request, context)).get(broker)
   }
 
+  /**
+   * Gets each item handled by one of its `brokers`, which are tried in order. A round makes one call per broker. `take`
+   * gets each reply, and returns the items that it leaves open. Resolves with the items that no broker has handled.
+   */
+  async askInTurn<Item extends { readonly brokers: readonly BrokerId[] }, Request, Reply>(
+    items: readonly Item[],
+    call: Call<Request, Reply>,
+    options: AskContext & {
+      request(asked: readonly Item[]): Request
+      take(reply: Reply, asked: readonly Item[]): readonly Item[]
+    },
+  ): Promise<readonly Item[]> {
+    const { request, take, ...context } = options
+    const handle = async ([broker, asked]: [BrokerId, Item[]]) => {
+      const reply = await this.ask(broker, call, request(asked), context)
+      return reply === undefined ? asked : take(reply, asked)
+    }
+    const missing: Item[] = []
+    for (let round = 0, open = items; open.length > 0; round++) {
+      const byBroker = new Map<BrokerId, Item[]>()
+      for (const item of open) {
+        const broker = item.brokers[round]
+        if (broker === undefined) missing.push(item)
+        else if (byBroker.has(broker)) byBroker.get(broker)!.push(item)
+        else byBroker.set(broker, [item])
+      }
+      open = (await Promise.all([...byBroker].map(handle))).flat()
+    }
+    return missing
+  }
+
   #send(route: Route, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
     const { kind } = request
     const { timeoutMs, abort, holder = { group: `call:${kind}`, caller: kind, isAdmin: true } } = context

@@ -2,8 +2,6 @@ import { z } from 'zod'
 import type { Clock } from '../../base/time/clock.ts'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import type { PaxosState } from '../../base/status.ts'
-import type { PartitionPlacement, Topic } from '../../base/topic.ts'
-import { SynodError } from '../../base/errors.ts'
 import { formatBallot } from '../../consensus/paxos/ballot.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import type { Registry } from '../hosting/registry.ts'
@@ -16,10 +14,10 @@ export interface GroupState extends PaxosState {
   readonly configuration: number
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
+  /** Only a broker of an older version reads these three, for the description of a topic. */
   readonly logStart: number
   readonly sizeBytes: number
-  /** The replica may hold only a part of the log, so its offsets and size are not those of the partition. */
-  readonly isPartial?: boolean
+  readonly isPartial: boolean
 }
 
 const STATE_TIMEOUT_MS = 1_000
@@ -47,12 +45,12 @@ export class Inspector {
       request: json(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
       reply: json(),
       effect: () => 'read-only',
-      run: (groups) => groups.map((group) => this.here(group) ?? null),
+      run: (groups) => groups.map((group) => this.#here(group) ?? null),
     })
   }
 
   /** The state of the local replica, if there is one. */
-  here(group: GroupId): GroupState | undefined {
+  #here(group: GroupId): GroupState | undefined {
     const { registry, router, store, clock } = this.#options
     const replica = registry.replica(group)
     if (replica === undefined) return undefined
@@ -71,8 +69,8 @@ export class Inspector {
       acceptedSlot: paxos.lastSlot,
       chosen: paxos.commit,
       logStart: partition?.logStart ?? 0,
-      highWatermark: partition?.highWatermark ?? 0,
       sizeBytes: store.groupBytes(group),
+      highWatermark: partition?.highWatermark ?? 0,
       isPartial: partition?.isCurrent === false,
       // Only the leader knows which replicas are in sync. A follower may be missing entries without noticing.
       replicas: paxos
@@ -81,96 +79,26 @@ export class Inspector {
     }
   }
 
-  /** One state per group, null where the broker has no replica. Empty if the broker does not respond. */
-  at(broker: BrokerId, groups: GroupId[]): Promise<readonly (GroupState | null)[]> {
-    const context = { group: groups[0]!, timeoutMs: STATE_TIMEOUT_MS }
-    return this.#options.router.calls.at(broker, this.#states, groups, context).catch(() => [])
+  /** Undefined if the broker has no replica, or does not respond. */
+  async at(broker: BrokerId, group: GroupId): Promise<GroupState | undefined> {
+    const context = { group, timeoutMs: STATE_TIMEOUT_MS }
+    const states = await this.#options.router.calls.ask(broker, this.#states, [group], context)
+    return states?.[0] ?? undefined
   }
 
   /**
-   * The state of each partition, from its leader if possible. It follows a redirect only once, because leaders may keep
-   * changing.
+   * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a
+   * reconfiguration none of the others may know the new leader. It keeps no cache, because copies are deleted on its word.
    */
-  async topic(topic: Topic): Promise<readonly (GroupState | undefined)[]> {
-    const states: (GroupState | undefined)[] = topic.partitions.map((placement) => this.here(placement.group))
-    await this.#askEach(topic, states, (placement) => this.#options.router.firstToAsk(placement))
-    // The broker that was asked may no longer hold a replica.
-    await this.#askEach(topic, states, (placement) =>
-      states[placement.partition] === undefined ? this.#options.router.firstToAsk(placement) : undefined,
-    )
-    await this.#askEach(topic, states, ({ partition }) => {
-      const state = states[partition]
-      // The leader that this broker's own replica knows has been asked already.
-      if (state === undefined || state.answeredBy === this.#self) return undefined
-      return state.leader === state.answeredBy ? undefined : state.leader
-    })
-    return states
-  }
-
-  async partition(topic: Topic, partition: number): Promise<GroupState> {
-    const placement = topic.partitions[partition]!
-    const states = await this.topic({ ...topic, partitions: [{ ...placement, partition: 0 }] })
-    const state = states[0]
-    if (state === undefined) {
-      throw new SynodError('no-leader', `No replica of partition ${partition} of '${topic.name}' answers.`, {
-        retryAfterMs: 1_000,
-      })
+  async leaderState({ group, replicas }: RoutedGroup): Promise<GroupState | undefined> {
+    const asked = new Set<BrokerId>()
+    let next = this.#options.router.leaderOf(group) ?? replicas[0]
+    while (next !== undefined) {
+      asked.add(next)
+      const state = await this.at(next, group)
+      if (state?.role === 'leader') return state
+      next = [state?.leader, ...replicas].find((broker) => broker !== undefined && !asked.has(broker))
     }
-    return state
+    return undefined
   }
-
-  /** Replaces the states of those partitions for which `choose` names another broker. */
-  async #askEach(
-    topic: Topic,
-    states: (GroupState | undefined)[],
-    choose: (placement: PartitionPlacement) => BrokerId | undefined,
-  ): Promise<void> {
-    const byBroker = new Map<BrokerId, PartitionPlacement[]>()
-    for (const placement of topic.partitions) {
-      const broker = choose(placement)
-      if (broker === undefined || broker === this.#self) continue
-      byBroker.set(broker, [...(byBroker.get(broker) ?? []), placement])
-    }
-    await Promise.all([...byBroker].map(([broker, placements]) => this.#ask(broker, placements, states)))
-  }
-
-  async #ask(
-    broker: BrokerId,
-    placements: readonly PartitionPlacement[],
-    into: (GroupState | undefined)[],
-  ): Promise<void> {
-    for (let at = 0; at < placements.length; at += GROUPS_MAX) {
-      const asked = placements.slice(at, at + GROUPS_MAX)
-      const states = await this.at(
-        broker,
-        asked.map(({ group }) => group),
-      )
-      if (states.length === 0) return
-      states.forEach((state, index) => {
-        const { group, partition } = asked[index]!
-        if (state === null) this.#options.router.forgetLeader(group)
-        else into[partition] = state
-      })
-    }
-  }
-}
-
-/**
- * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a
- * reconfiguration none of the others may know the new leader.
- */
-export async function leaderState(
-  { group, replicas }: RoutedGroup,
-  router: Pick<Router, 'leaderOf'>,
-  inspector: Pick<Inspector, 'at'>,
-): Promise<GroupState | undefined> {
-  const asked = new Set<BrokerId>()
-  let next = router.leaderOf(group) ?? replicas[0]
-  while (next !== undefined) {
-    asked.add(next)
-    const [state] = await inspector.at(next, [group])
-    if (state?.role === 'leader') return state
-    next = [state?.leader, ...replicas].find((broker) => broker !== undefined && !asked.has(broker))
-  }
-  return undefined
 }

@@ -158,19 +158,10 @@ export class Router {
     return leader === this.#self ? undefined : leader
   }
 
-  /** The broker that a call would try first. Undefined if the call would wait for an election. */
-  firstToAsk(routed: RoutedGroup): BrokerId | undefined {
-    return this.#target(routed, new Set())
-  }
-
   /** The newest known replicas. The partition may have moved during a long subscription, or while a call waited. */
   replicasOf({ group, replicas, configuration = Infinity }: RoutedGroup): readonly BrokerId[] {
     const current = this.#metadata.partition(group)?.placement
     return current === undefined || current.configuration < configuration ? replicas : current.replicas
-  }
-
-  forgetLeader(group: GroupId): void {
-    this.#hints.delete(group)
   }
 
   /**

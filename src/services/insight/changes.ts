@@ -1,24 +1,16 @@
-import type { EventEmitter } from 'node:events'
+import type { Node } from '../../replication/node.ts'
+import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { ClusterStatus } from './cluster-status.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { MetadataApplied, MetadataEvent } from '../metadata/machine/outcomes.ts'
-import type { Heartbeats } from '../../replication/hosting/heartbeats.ts'
-import type { ReplicaEvents } from '../../replication/replica/replica-history.ts'
-import type { Clock } from '../../base/time/clock.ts'
 import type { BrokerChange, BrokerCause, ClusterChange } from './port/cluster-events.ts'
 import type { Leadership } from '../../consensus/trace/leadership.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 
-export interface RecorderParts {
-  readonly self: BrokerId
-  readonly bootId: string
+export interface RecorderParts extends Node<Metadata> {
   readonly group: MetadataGroup
   readonly status: ClusterStatus
-  readonly heartbeats: Heartbeats
-  readonly replicaEvents: EventEmitter<ReplicaEvents>
-  readonly clock: Clock
-  readonly wallMs: () => number
 }
 
 interface KnownBroker {
@@ -51,13 +43,13 @@ export class ChangeRecorder {
     })
     parts.group.events.on('applied', (applied) => this.#applied(applied))
     const started = { state: 'alive', bootId: parts.bootId, changeCount: 0 } as const
-    this.#brokers.set(parts.self, started)
-    this.#recordBroker(parts.self, started)
+    this.#brokers.set(parts.self.broker, started)
+    this.#recordBroker(parts.self.broker, started)
   }
 
   caughtUp(): void {
     this.#compareBrokers()
-    this.#runningOperations = this.#parts.group.metadata.runningOperations().map(({ id }) => id)
+    this.#runningOperations = this.#parts.metadata.runningOperations().map(({ id }) => id)
     this.caughtUpAtMs = this.#parts.wallMs()
   }
 
@@ -78,15 +70,15 @@ export class ChangeRecorder {
   }
 
   #nameOf(group: GroupId) {
-    const found = this.#parts.group.metadata.partition(group)
+    const found = this.#parts.metadata.partition(group)
     if (found === undefined || isInternalTopic(found.topic.name)) return undefined
     return { topic: found.topic.name, partition: found.placement.partition }
   }
 
   #compareBrokers(): void {
     const { self, status, heartbeats, bootId: ownBootId } = this.#parts
-    for (const { id, state } of status.members()) {
-      const bootId = id === self ? ownBootId : (heartbeats.view?.peers.get(id)?.bootId ?? '')
+    for (const { id, state } of status.brokers()) {
+      const bootId = id === self.broker ? ownBootId : (heartbeats.view?.peers.get(id)?.bootId ?? '')
       const before = this.#brokers.get(id)
       if (before?.state === state && before.bootId === bootId) continue
       if (state === 'dead') this.#unheard.add(id)
@@ -114,7 +106,7 @@ export class ChangeRecorder {
   #applied({ outcome, events }: MetadataApplied): void {
     if (this.caughtUpAtMs === Infinity) return
     for (const event of events) this.#metadataChanged(event)
-    const { metadata } = this.#parts.group
+    const { metadata } = this.#parts
     const before = this.#runningOperations
     this.#runningOperations = metadata.runningOperations().map(({ id }) => id)
     const named =
@@ -148,5 +140,79 @@ export class ChangeRecorder {
       change,
       partitionCount: partitions.length,
     })
+  }
+}
+
+/** Of changes to partitions, and again of all others. A failure with 20,000 elections thus cannot push out its own cause. */
+const KEPT_MAX = 1_000
+
+/** A change with a key that is equal at all brokers that have seen it. */
+export interface KeyedChange {
+  readonly key: string
+  readonly change: ClusterChange
+}
+
+export interface LoggedChange extends KeyedChange {
+  readonly sequence: number
+  /** This broker has seen the change. Only such changes go to peers, so none can circle. */
+  readonly isOwn: boolean
+}
+
+/** A follower's account of an election. It is the fallback for the leader's own, which is lost when the leader restarts. */
+export function isSecondHand(change: ClusterChange): boolean {
+  return 'leadership' in change && change.leadership.seenBy !== change.leadership.leader
+}
+
+/** The latest changes that this broker has seen or fetched from its peers, each of them once. */
+export class ChangeLog {
+  readonly #ofPartitions = new Shelf()
+  readonly #others = new Shelf()
+  #sequence = 0
+
+  /** The number of the latest change. */
+  get sequence(): number {
+    return this.#sequence
+  }
+
+  /** Returns false if the change is already known. */
+  add({ key, change }: KeyedChange, isOwn: boolean): boolean {
+    const shelf = 'partition' in change ? this.#ofPartitions : this.#others
+    const known = shelf.byKey.get(key)
+    const isBetter = known !== undefined && isSecondHand(known.change) && !isSecondHand(change)
+    if (known === undefined ? !isOwn && change.timeMs <= shelf.droppedThroughMs : !isBetter) return false
+    shelf.put({ key, change, sequence: ++this.#sequence, isOwn: isOwn || known?.isOwn === true })
+    return true
+  }
+
+  /** The changes after this sequence number that are still kept, in order of time. */
+  after(sequence: number): LoggedChange[] {
+    if (sequence >= this.#sequence) return []
+    return [...this.#others.byKey.values(), ...this.#ofPartitions.byKey.values()]
+      .filter((logged) => logged.sequence > sequence)
+      .sort((one, other) => one.change.timeMs - other.change.timeMs)
+  }
+
+  /** Whether `after` returns every change since this sequence number. */
+  isComplete(sequence: number): boolean {
+    const dropped = Math.max(this.#ofPartitions.droppedSequence, this.#others.droppedSequence)
+    return sequence >= dropped && sequence <= this.#sequence
+  }
+}
+
+class Shelf {
+  /** In order of their sequence numbers. */
+  readonly byKey = new Map<string, LoggedChange>()
+  droppedSequence = 0
+  /** A peer's change from before this time may be one that was already here. */
+  droppedThroughMs = -Infinity
+
+  put(logged: LoggedChange): void {
+    this.byKey.delete(logged.key)
+    this.byKey.set(logged.key, logged)
+    if (this.byKey.size <= KEPT_MAX) return
+    const oldest = this.byKey.values().next().value!
+    this.byKey.delete(oldest.key)
+    this.droppedSequence = oldest.sequence
+    this.droppedThroughMs = Math.max(this.droppedThroughMs, oldest.change.timeMs)
   }
 }

@@ -1,5 +1,3 @@
-import type { Registry } from '../../replication/hosting/registry.ts'
-import type { Router } from '../../replication/routing/router.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import type {
@@ -9,25 +7,29 @@ import type {
   ClusterEvent,
   ClusterFeedOptions,
   ClusterSnapshot,
+  CopiesCount,
+  PartitionSummary,
 } from './port/cluster-events.ts'
 import type { Feed } from './port/feed.ts'
 import type { BrokerId } from '../../base/ids.ts'
-import { majority } from '../../base/majority.ts'
-import { ChangeLog, isSecondHand, type KeyedChange } from './events/change-log.ts'
-import { PartitionStates } from './events/partition-states.ts'
-import { PeerReports, POLL_MS, type LedPartition, type Position, type Report } from './peer-reports.ts'
-import { ChangeRecorder, type RecorderParts } from './changes.ts'
+import { inSyncNeeded, majority } from '../../base/majority.ts'
+import { ChangeLog, isSecondHand, type KeyedChange, ChangeRecorder, type RecorderParts } from './changes.ts'
+import { increment } from './cluster-status.ts'
+import { ClusterView, type Survey } from './cluster-view.ts'
+import { isInternalTopic, type Topic } from '../../base/topic.ts'
+import { PeerReports, POLL_MS, type Position, type Report } from './peer-reports.ts'
 
 /** A stalled peer must not delay the first snapshot for long. */
 const FIRST_REPORTS_MS = 500
 /** Between two batches of a feed, so that a burst of changes becomes one batch. */
 const PAUSE_MS = 25
+/** Above this number, a snapshot only counts the partitions. */
+const LISTED_PARTITIONS_MAX = 200
 /** A newer peer may send types that this version does not know. */
 const CHANGE_TYPES: readonly string[] = ['broker', 'leader', 'controller', 'replica', 'topic', 'operation']
 
 interface Parts extends RecorderParts {
-  readonly registry: Registry
-  readonly router: Router
+  readonly survey: Survey
 }
 
 /** The feed of cluster events: this broker's own changes, merged with those of its peers. See DESIGN.md. */
@@ -53,7 +55,7 @@ export class ClusterEvents {
     this.#peers = new PeerReports({
       calls: parts.router.calls,
       clock: parts.clock,
-      peers: () => this.#liveBrokers().filter((id) => id !== parts.self),
+      peers: () => this.#liveBrokers().filter((id) => id !== parts.self.broker),
       report: (position, signal) => this.#report(position, signal),
       onReport: (changes) => this.#merge(changes),
     })
@@ -133,7 +135,7 @@ export class ClusterEvents {
     const { self, status, group } = this.#parts
     const states = (this.#states ??= this.#partitionStates())
     const { voters, metadata } = group
-    const brokers = status.members().map(({ id, publicUrl, state, membership, disk }): BrokerSummary => {
+    const brokers = status.brokers().map(({ id, publicUrl, state, membership, disk }): BrokerSummary => {
       const latest = this.#latest.get(id)
       const { timeMs: sinceMs, cause } = latest?.state === state ? latest : {}
       const leaderCount = states.leaderCounts.get(id) ?? 0
@@ -143,7 +145,7 @@ export class ClusterEvents {
     })
     const voting = brokers.filter(({ isVoter, state }) => isVoter && state !== 'dead' && state !== 'fenced')
     return {
-      broker: self,
+      broker: self.broker,
       controller: status.controller(),
       hasMajority: voting.length >= majority(voters.length),
       brokers,
@@ -153,21 +155,15 @@ export class ClusterEvents {
   }
 
   #partitionStates(): PartitionStates {
-    const { self, group, router } = this.#parts
+    const { self, metadata, router, survey } = this.#parts
     const reports = this.#liveBrokers().map(
-      (id) => [id, id === self ? this.#led() : this.#peers.ledBy(id)] as const,
+      (id) => [id, id === self.broker ? survey.ownRows(undefined) : this.#peers.ledBy(id)] as const,
     )
-    return new PartitionStates(group.metadata.topics(), new Map(reports), (id) => router.leaderOf(id))
+    return new PartitionStates(metadata.topics(), new ClusterView(reports, (group) => router.leaderOf(group)))
   }
 
   #liveBrokers(): BrokerId[] {
-    return this.#parts.status.members().flatMap(({ id, state }) => (state === 'dead' ? [] : id))
-  }
-
-  #led(): LedPartition[] {
-    return this.#parts.registry.led().map(({ group, paxos: { ballot }, history }) => {
-      return [group, ballot.config, ballot.round, history?.inSync.length ?? 1, ...(history?.lagging ?? [])]
-    })
+    return this.#parts.status.brokers().flatMap(({ id, state }) => (state === 'dead' ? [] : id))
   }
 
   async #report(known: Position | undefined, signal: AbortSignal | undefined): Promise<Report> {
@@ -179,7 +175,7 @@ export class ClusterEvents {
     return {
       position: { bootId, sequence: this.#log.sequence, version: this.#ownVersion },
       changes: own.map(({ key, change }) => ({ key, change })),
-      led: this.#led(),
+      leaders: this.#parts.survey.ownRows(undefined),
     }
   }
 
@@ -217,4 +213,60 @@ export class ClusterEvents {
     this.#states = undefined
     this.#waiters.wake('any')
   }
+}
+
+type TopicSummary = NonNullable<ClusterSnapshot['topics']>[number] & Pick<Topic['config'], 'minInSync'>
+
+/** The leader and the in-sync count of every partition, as a snapshot shows them. */
+export class PartitionStates {
+  readonly leaderCounts = new Map<BrokerId, number>()
+  readonly laggingCounts = new Map<BrokerId, number>()
+  readonly #topics: TopicSummary[] = []
+
+  constructor(topics: Iterable<Topic>, view: ClusterView) {
+    for (const { name, partitions, config } of topics) {
+      if (isInternalTopic(name)) continue
+      const summaries = partitions.map(({ group, replicas }): PartitionSummary => {
+        const [leader, claim] = [view.leader(group), view.claims(group)[0]]
+        if (leader !== undefined) increment(this.leaderCounts, leader)
+        for (const broker of claim?.lagging ?? []) increment(this.laggingCounts, broker)
+        return {
+          leader,
+          replicaCount: replicas.length,
+          inSyncCount: leader === undefined ? 0 : claim?.inSync.length,
+        }
+      })
+      this.#topics.push({ name, partitions: summaries, minInSync: config.minInSync })
+    }
+  }
+
+  /** The part of a snapshot that depends on which topics the caller may see. */
+  visible(
+    seesTopic: (name: string) => boolean,
+  ): Pick<ClusterSnapshot, 'topicCount' | 'partitionCount' | 'copies' | 'topics'> {
+    const topics = this.#topics.filter(({ name }) => seesTopic(name))
+    const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    const listed =
+      partitionCount <= LISTED_PARTITIONS_MAX
+        ? topics.map(({ name, partitions }) => ({ name, partitions }))
+        : undefined
+    return { topicCount: topics.length, partitionCount, copies: countCopies(topics), topics: listed }
+  }
+}
+
+/** The fewest copies come first. */
+function countCopies(topics: readonly TopicSummary[]): CopiesCount[] {
+  const counts = new Map<number, number>()
+  for (const { partitions, minInSync } of topics)
+    for (const { replicaCount, inSyncCount } of partitions)
+      if (inSyncCount !== undefined)
+        increment(counts, (inSyncCount << 16) | (replicaCount << 8) | inSyncNeeded(replicaCount, minInSync))
+  return [...counts]
+    .sort(([one], [other]) => one - other)
+    .map(([key, partitionCount]) => ({
+      replicaCount: (key >> 8) % 256,
+      inSyncCount: key >> 16,
+      inSyncNeeded: key % 256,
+      partitionCount,
+    }))
 }

@@ -1,139 +1,236 @@
-import { Partition } from '../log/partition.ts'
-import { intervalAt } from '../log/rate-history.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
+import { z } from 'zod'
+import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
+import type { Clock } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
-import type { BrokerId, GroupId } from '../../base/ids.ts'
-import type { Topic } from '../../base/topic.ts'
-import { askAll } from './statistics/ask.ts'
-import { currentRate } from './statistics/counts.ts'
-import type { TopicStats } from './port/statistics.ts'
-import type { Sources } from './statistics/sources.ts'
+import { Throttle } from '../../base/time/throttle.ts'
+import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement } from '../../base/topic.ts'
+import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
+import type { Node } from '../../replication/node.ts'
+import { json, type Call } from '../../replication/routing/call.ts'
+import { Partition } from '../log/replica/partition.ts'
+import { currentRate, intervalAt } from '../log/replica/rate-history.ts'
+import type { Metadata } from '../metadata/machine/metadata.ts'
 
-/** A survey is reused for this long per replica in it: 10 ms for 50 replicas, and 4 s for 20,000. */
+/** Short, so that a stalled broker that is not yet suspected delays a response only a little. */
+export const ASK_TIMEOUT_MS = 1_000
+/** A view is reused for this long per replica in it: 10 ms for 50 replicas, and 4 s for 20,000. */
 const CACHE_MS_PER_REPLICA = 0.2
 const CACHE_MS_MAX = 5_000
 
-/** What a broker reports about one replica. It is a tuple because there are thousands. Add new elements at the end. */
-type Row = readonly [
+/**
+ * What a broker reports about one replica. It is a tuple because there are thousands. A broker of an older version sends and
+ * reads only the first three elements, so add new ones at the end.
+ */
+export type ReplicaRow = readonly [
   group: GroupId,
-  leader: BrokerId | null,
+  /** This list and the next two are empty unless the replica leads. */
+  voters: readonly BrokerId[],
+  inSync: readonly BrokerId[],
+  lagging?: readonly BrokerId[],
+  ballotConfig?: number,
+  ballotRound?: number,
+  figures?: FiguresRow,
+]
+
+type FiguresRow = readonly [
   logStart: number,
   highWatermark: number,
   sizeBytes: number,
   recordsPerSecond: number,
   recentRecords: number,
   completeFromMs: number,
-  isBehind: 0 | 1,
 ]
 
-export type ReplicaStats = ReturnType<typeof parseRow>
+/** A replica's statement that it leads. */
+export interface LeaderClaim {
+  readonly broker: BrokerId
+  readonly voters: readonly BrokerId[]
+  /** The voters that are in sync, including the leader. */
+  readonly inSync: readonly BrokerId[]
+  /** The voters that are alive, but have fallen behind by more than MaxLag. */
+  readonly lagging: readonly BrokerId[]
+  readonly config: number
+  readonly round: number
+}
 
-/** The replicas that responded, by group. */
-export type Surveyed = ReadonlyMap<GroupId, readonly ReplicaStats[]>
+/** What one replica knows about its partition's records. A replica that is still copying them reports none. */
+export type ReplicaFigures = ReturnType<typeof parseFigures>
 
-/** Collects the figures of all replicas in the cluster, with one request to each broker. */
+/** The replicas of the cluster, as their brokers have reported them. */
+export class ClusterView {
+  readonly rowCount: number = 0
+  readonly #claims = new Map<GroupId, LeaderClaim[]>()
+  readonly #figures = new Map<GroupId, ReplicaFigures[]>()
+  readonly #silent = new Set<BrokerId>()
+  readonly #presumedLeader: (group: GroupId) => BrokerId | undefined
+
+  /** `reports` has all live brokers that were asked, with undefined for those that have not responded. */
+  constructor(
+    reports: Iterable<readonly [BrokerId, readonly ReplicaRow[] | undefined]>,
+    presumedLeader: (group: GroupId) => BrokerId | undefined,
+  ) {
+    this.#presumedLeader = presumedLeader
+    for (const [broker, rows] of reports) {
+      if (rows === undefined) this.#silent.add(broker)
+      for (const [group, voters, inSync, lagging = [], config = 0, round = 0, figures] of rows ?? []) {
+        this.rowCount++
+        if (voters.length > 0) append(this.#claims, group, { broker, voters, inSync, lagging, config, round })
+        if (figures !== undefined) append(this.#figures, group, parseFigures(broker, figures))
+      }
+    }
+    for (const claims of this.#claims.values())
+      claims.sort((a, b) => b.config - a.config || b.round - a.round || b.broker - a.broker)
+  }
+
+  /** The groups that some replica claims to lead. */
+  ledGroups(): Iterable<GroupId> {
+    return this.#claims.keys()
+  }
+
+  /** A deposed leader may not know it yet, so there can be several. The one with the highest ballot comes first, and leads. */
+  claims(group: GroupId): readonly LeaderClaim[] {
+    return this.#claims.get(group) ?? []
+  }
+
+  /** Without a claim, this broker's own hint counts, but only if it names a live broker that has not reported. */
+  leader(group: GroupId): BrokerId | undefined {
+    const [claim] = this.claims(group)
+    if (claim !== undefined || this.#silent.size === 0) return claim?.broker
+    const presumed = this.#presumedLeader(group)
+    return presumed !== undefined && this.#silent.has(presumed) ? presumed : undefined
+  }
+
+  figures(group: GroupId): readonly ReplicaFigures[] {
+    return this.#figures.get(group) ?? []
+  }
+
+  /** The leader's figures, or else those of the longest log. */
+  bestFigures(group: GroupId): ReplicaFigures | undefined {
+    const [all, leader] = [this.figures(group), this.leader(group)]
+    return (
+      all.find(({ broker }) => broker === leader) ??
+      all.toSorted((a, b) => b.highWatermark - a.highWatermark)[0]
+    )
+  }
+}
+
+function append<Value>(lists: Map<GroupId, Value[]>, group: GroupId, value: Value): void {
+  const list = lists.get(group)
+  if (list === undefined) lists.set(group, [value])
+  else list.push(value)
+}
+
+function parseFigures(broker: BrokerId, row: FiguresRow) {
+  const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs] = row
+  return { broker, logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs }
+}
+
+/** Undefined asks for the leaders, including that of the metadata, without their figures. */
+const scopeSchema = z
+  .union([z.literal('all'), z.array(z.number().transform(groupId)).max(PARTITIONS_PER_TOPIC_MAX)])
+  .optional()
+type Scope = z.output<typeof scopeSchema>
+
+/** Takes views of the cluster, with one call to each live broker, and answers that call. Nothing runs in the background. */
 export class Survey {
-  readonly #sources: Sources
-  readonly #call: Call<undefined, Row[]>
-  readonly #refresh = sharedRun(() => this.#collect())
-  #last: { readonly surveyed: Surveyed; readonly untilMs: number } | undefined
+  /** Only for jobs that concurrent callers share, so that none waits behind many others. */
+  readonly throttle: Throttle
+  /** The leaders, in a view that is taken after the call. */
+  readonly leaders = this.#shared(undefined)
+  readonly #all = this.#shared('all')
+  readonly #cache = new Map<Scope, { readonly view: ClusterView; readonly untilMs: number }>()
+  readonly #node: Node<Metadata>
+  readonly #call: Call<Scope, ReplicaRow[]>
 
-  constructor(sources: Sources) {
-    this.#sources = sources
-    this.#call = sources.router.calls.define({
-      name: 'replica-stats',
-      request: json(),
+  constructor(node: Node<Metadata>) {
+    this.#node = node
+    this.throttle = new Throttle(node.clock)
+    this.#call = node.router.calls.define({
+      // Older brokers ignore the scope, and always list their leaders. Stop checks work across versions because of that.
+      name: 'led-groups',
+      request: json(scopeSchema),
       reply: json(),
       effect: () => 'read-only',
-      run: () => this.#rows(),
+      run: (scope) => this.ownRows(scope),
     })
   }
 
-  async take(): Promise<Surveyed> {
-    const last = this.#last
-    return last !== undefined && this.#sources.clock.nowMs() < last.untilMs ? last.surveyed : this.#refresh()
+  /** A view that may be a few seconds old in a large cluster. It is only for display. */
+  async recent(of: 'leaders' | 'all'): Promise<ClusterView> {
+    const cached = this.#cache.get(of === 'all' ? of : undefined)
+    if (cached !== undefined && this.#node.clock.nowMs() < cached.untilMs) return cached.view
+    return of === 'all' ? this.#all() : this.leaders()
   }
 
-  async #collect(): Promise<Surveyed> {
-    const surveyed = new Map<GroupId, ReplicaStats[]>()
-    let count = 0
-    for (const [broker, rows] of await askAll(this.#sources, this.#call)) {
-      count += rows.length
-      for (const row of rows) surveyed.set(row[0], [...(surveyed.get(row[0]) ?? []), parseRow(broker, row)])
+  /** A new view of all replicas of these partitions. */
+  partitions(placements: readonly PartitionPlacement[]): Promise<ClusterView> {
+    const brokers = new Set<BrokerId>()
+    for (const given of placements) {
+      // The partition may have moved, and a learner may lead before the metadata lists it as a replica.
+      const { replicas, learners } = this.#node.metadata.partition(given.group)?.placement ?? given
+      for (const broker of [...replicas, ...learners]) brokers.add(broker)
     }
-    const cacheMs = Math.min(CACHE_MS_MAX, count * CACHE_MS_PER_REPLICA)
-    this.#last = { surveyed, untilMs: this.#sources.clock.nowMs() + cacheMs }
-    return surveyed
+    return this.#take(
+      [...brokers],
+      placements.map(({ group }) => group),
+    )
   }
 
-  #rows(): Row[] {
-    const { registry, router, store, wallMs } = this.#sources
-    const nowMs = wallMs()
-    const rows: Row[] = []
-    for (const partition of registry.partitions()) {
-      if (!(partition instanceof Partition)) continue
-      const { group, rates } = partition
-      const runs = rates.runs(intervalAt(nowMs))
-      rows.push([
-        group,
-        router.reachesLeader(group) ? router.leaderOf(group)! : null,
-        partition.logStart,
-        partition.highWatermark,
-        store.groupBytes(group),
-        currentRate(runs, nowMs),
-        runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
-        rates.completeFromMs,
-        partition.isCurrent ? 0 : 1,
-      ])
-    }
-    return rows
+  ownRows(scope: Scope): ReplicaRow[] {
+    const { registry, clock, wallMs } = this.#node
+    const [moment, nowMs] = [clock.moment(), wallMs()]
+    if (scope === undefined) return registry.led().map((replica) => leaderRow(replica, moment))
+    const replicas =
+      scope === 'all' ? registry.replicas() : scope.flatMap((group) => registry.replica(group) ?? [])
+    return Array.from(replicas, (replica) => {
+      const row = replica.isLeader ? leaderRow(replica, moment) : ([replica.group, [], [], [], 0, 0] as const)
+      const figures = this.#figuresOf(replica.group, nowMs)
+      return figures === undefined ? row : [...row, figures]
+    })
+  }
+
+  #figuresOf(group: GroupId, nowMs: number): FiguresRow | undefined {
+    const { registry, store } = this.#node
+    const partition = registry.get(group, Partition)
+    if (partition?.isCurrent !== true) return undefined
+    const runs = partition.rates.runs(intervalAt(nowMs))
+    return [
+      partition.logStart,
+      partition.highWatermark,
+      store.groupBytes(group),
+      currentRate(runs, nowMs),
+      runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
+      partition.rates.completeFromMs,
+    ]
+  }
+
+  #shared(scope: 'all' | undefined): () => Promise<ClusterView> {
+    return sharedRun(async () => {
+      const { metadata, clock } = this.#node
+      const view = await this.throttle.run(() =>
+        this.#take(
+          metadata.brokers().map(({ id }) => id),
+          scope,
+        ),
+      )
+      const cacheMs = Math.min(CACHE_MS_MAX, view.rowCount * CACHE_MS_PER_REPLICA)
+      this.#cache.set(scope, { view, untilMs: clock.nowMs() + cacheMs })
+      return view
+    })
+  }
+
+  async #take(brokers: readonly BrokerId[], scope: Scope): Promise<ClusterView> {
+    const { router } = this.#node
+    const replies = await router.calls.askAll(brokers, this.#call, scope, { timeoutMs: ASK_TIMEOUT_MS })
+    const live = brokers.filter((broker) => replies.has(broker) || router.calls.routes.reaches(broker))
+    const reports = live.map((broker) => [broker, replies.get(broker)] as const)
+    return new ClusterView(reports, (group) => router.leaderOf(group))
   }
 }
 
-function parseRow(broker: BrokerId, row: Row) {
-  return {
-    broker,
-    leader: row[1] ?? undefined,
-    logStart: row[2],
-    highWatermark: row[3],
-    sizeBytes: row[4],
-    recordsPerSecond: row[5],
-    recentRecords: row[6],
-    completeFromMs: row[7],
-    isBehind: row[8] === 1,
-  }
-}
-
-export function topicStats(surveyed: Surveyed, topic: Topic): TopicStats {
-  const stats = { missingCount: 0, records: 0, sizeBytes: 0, recordsPerSecond: 0, recentRecords: 0 }
-  const leaders = topic.partitions.map(({ group }) => {
-    const replicas = surveyed.get(group)
-    if (!hasCurrent(replicas)) return void stats.missingCount++
-    const newest = replicas.reduce((best, replica) => (isNewer(replica, best) ? replica : best))
-    stats.records += Math.max(0, newest.highWatermark - newest.logStart)
-    stats.sizeBytes += newest.sizeBytes
-    // A replica that has restarted or lags behind has counted too few records, but none has counted too many.
-    stats.recordsPerSecond += Math.max(...replicas.map((replica) => replica.recordsPerSecond))
-    stats.recentRecords += Math.max(...replicas.map((replica) => replica.recentRecords))
-    return newest.leader ?? replicas.find(leads)?.broker
-  })
-  return { ...stats, leaders }
-}
-
-/** Replicas that are still copying a partition know neither its size nor its rate. */
-export function hasCurrent(
-  replicas: readonly ReplicaStats[] | undefined,
-): replicas is readonly ReplicaStats[] {
-  return replicas?.some(({ isBehind }) => !isBehind) === true
-}
-
-/** A deposed leader may not have noticed it yet, so the length of the log counts more than the role. */
-function isNewer(replica: ReplicaStats, other: ReplicaStats): boolean {
-  return replica.highWatermark === other.highWatermark
-    ? leads(replica)
-    : replica.highWatermark > other.highWatermark
-}
-
-function leads({ broker, leader }: ReplicaStats): boolean {
-  return broker === leader
+function leaderRow({ group, paxos, history }: AnyReplica, moment: ReturnType<Clock['moment']>) {
+  const voters = paxos.configuration.voters.map(({ broker }) => broker)
+  const progress = paxos.progress(moment).filter(({ inSync, state }) => inSync && state !== 'learner')
+  const inSync = progress.map(({ broker }) => broker)
+  return [group, voters, inSync, history?.lagging ?? [], paxos.ballot.config, paxos.ballot.round] as const
 }

@@ -1,13 +1,10 @@
 import { z } from 'zod'
-import { Partition } from '../log/partition.ts'
+import { Partition } from '../log/replica/partition.ts'
+import type { Node } from '../../replication/node.ts'
 import { json, type Call, type CallContext } from '../../replication/routing/call.ts'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement, type Topic } from '../../base/topic.ts'
-import { ask, askInTurn } from './statistics/ask.ts'
-import { bucketsOf, edgesOf } from './statistics/buckets.ts'
-import { zeros } from './statistics/counts.ts'
 import type { Histogram, HistogramQuery } from './port/statistics.ts'
-import type { Sources } from './statistics/sources.ts'
 import { offsetsAt, timeSpan, type TimedLog } from './time-search.ts'
 
 /** Limits the number of buckets times the number of partitions. */
@@ -26,14 +23,14 @@ type IndexCall = Call<Request, (number[] | null)[]>
 
 /** Counts records by append time. Offsets have no gaps, so a count is the difference between the offsets at two times. */
 export class HistogramReader {
-  readonly #sources: Sources
+  readonly #node: Node
   readonly #spans: IndexCall
   readonly #offsets: IndexCall
   /** A broker searches one partition at a time, so that histograms occupy at most one of the threads that also sync the journal. */
   #lastSearch: Promise<unknown> = Promise.resolve()
 
-  constructor(sources: Sources) {
-    this.#sources = sources
+  constructor(node: Node) {
+    this.#node = node
     this.#spans = this.#define('time-spans', async (log) => (await timeSpan(log)) ?? [])
     this.#offsets = this.#define('offsets-at', offsetsAt)
   }
@@ -46,9 +43,9 @@ export class HistogramReader {
     const buckets = bucketsOf({ fromMs, toMs, bucketsMax, mayRound: query.fromMs === undefined })
     const edges = edgesOf(buckets)
     const { replies, missingPartitions } = await this.#askReplicas(this.#offsets, placements, edges)
-    const counts = zeros(edges.length - 1).map((_, bucket) =>
-      replies.reduce((sum, offsets) => sum + offsets[bucket + 1]! - offsets[bucket]!, 0),
-    )
+    const counts = edges
+      .slice(1)
+      .map((_, bucket) => replies.reduce((sum, offsets) => sum + offsets[bucket + 1]! - offsets[bucket]!, 0))
     return { ...buckets, counts, missingPartitions }
   }
 
@@ -57,48 +54,87 @@ export class HistogramReader {
     if (fromMs !== undefined && toMs !== undefined) return { fromMs, toMs }
     const times = (await this.#askReplicas(this.#spans, placements, [])).replies.flat()
     const lastEndMs = Math.max(fromMs ?? 0, ...times.map((timeMs) => timeMs + 1))
-    const endMs = toMs ?? (lastEndMs === 0 ? Math.floor(this.#sources.wallMs()) : lastEndMs)
+    const endMs = toMs ?? (lastEndMs === 0 ? Math.floor(this.#node.wallMs()) : lastEndMs)
     return { fromMs: fromMs ?? Math.min(endMs, ...times), toMs: endMs }
   }
 
   async #askReplicas(call: IndexCall, placements: readonly PartitionPlacement[], times: number[]) {
     const replies: number[][] = []
     const items = placements.map((placement) => ({ ...placement, brokers: this.#leaderFirst(placement) }))
-    const missing = await askInTurn(items, async (broker, asked) => {
-      const groups = asked.map(({ group }) => group)
-      const reply = (await ask(this.#sources, broker, call, { groups, times }, TIMEOUT_MS)) ?? []
-      for (const numbers of reply) if (numbers !== null) replies.push(numbers)
-      return asked.filter((_, index) => !reply[index])
+    const missing = await this.#node.router.calls.askInTurn(items, call, {
+      timeoutMs: TIMEOUT_MS,
+      request: (asked) => ({ groups: asked.map(({ group }) => group), times }),
+      take(reply, asked) {
+        for (const numbers of reply) if (numbers !== null) replies.push(numbers)
+        return asked.filter((_, index) => !reply[index])
+      },
     })
     return { replies, missingPartitions: missing.map(({ partition }) => partition).sort((a, b) => a - b) }
   }
 
   #leaderFirst(placement: PartitionPlacement): readonly BrokerId[] {
-    const { router, liveBrokers } = this.#sources
-    const live = liveBrokers()
+    const { router } = this.#node
     const brokers = new Set([router.leaderOf(placement.group), ...router.replicasOf(placement)])
-    return [...brokers].filter((broker): broker is BrokerId => broker !== undefined && live.includes(broker))
+    return [...brokers].filter((broker) => broker !== undefined)
   }
 
   #define(name: string, search: (log: TimedLog, times: number[]) => Promise<number[]>): IndexCall {
     const run = async ({ groups, times }: Request, { timeoutMs }: CallContext) => {
-      const untilMs = this.#sources.clock.nowMs() + timeoutMs - REPLY_MS
+      const untilMs = this.#node.clock.nowMs() + timeoutMs - REPLY_MS
       const reply: (number[] | null)[] = []
       for (const group of groups) reply.push(await this.#inTurn(group, untilMs, (log) => search(log, times)))
       return reply
     }
     const codecs = { request: json(requestSchema), reply: json<(number[] | null)[]>() }
-    return this.#sources.router.calls.define({ name, ...codecs, effect: () => 'read-only', run })
+    return this.#node.router.calls.define({ name, ...codecs, effect: () => 'read-only', run })
   }
 
   #inTurn(group: GroupId, untilMs: number, search: (log: TimedLog) => Promise<number[]>) {
-    const { registry, clock } = this.#sources
+    const { registry, clock } = this.#node
     const result = this.#lastSearch.then(() => {
       const partition = registry.get(group, Partition)
       if (partition?.isCurrent !== true || clock.nowMs() > untilMs) return null
+      // The log can be trimmed, deleted or found damaged during a search. The caller then asks another replica.
       return search(partition).catch(() => null)
     })
     this.#lastSearch = result
     return result
   }
+}
+
+type Buckets = Pick<Histogram, 'fromMs' | 'toMs' | 'bucketMs'>
+
+const DAY_MS = 86_400_000
+const SIXTIETHS = [1, 2, 3, 5, 10, 15, 20, 30]
+const ROUND_WIDTHS_MS = [
+  ...[1, 2, 5, 10, 20, 50, 100, 200, 500],
+  ...SIXTIETHS.map((seconds) => seconds * 1_000),
+  ...SIXTIETHS.map((minutes) => minutes * 60_000),
+  ...[1, 2, 3, 4, 6, 8, 12].map((hours) => hours * 3_600_000),
+]
+
+/**
+ * Divides a range into at most `bucketsMax` buckets. With `mayRound`, they have a round width and start at a multiple of
+ * it, so that they stay in place while the topic grows.
+ */
+export function bucketsOf(range: {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly bucketsMax: number
+  readonly mayRound: boolean
+}): Buckets {
+  const { fromMs, toMs, bucketsMax, mayRound } = range
+  const widthFor = (count: number) => Math.max(1, Math.ceil((toMs - fromMs) / count))
+  if (!mayRound || bucketsMax === 1 || fromMs === toMs)
+    return { fromMs, toMs, bucketMs: widthFor(bucketsMax) }
+  // Rounding the start down can take up one more bucket.
+  const widthMs = widthFor(bucketsMax - 1)
+  const bucketMs = ROUND_WIDTHS_MS.find((round) => round >= widthMs) ?? Math.ceil(widthMs / DAY_MS) * DAY_MS
+  return { fromMs: fromMs - (fromMs % bucketMs), toMs, bucketMs }
+}
+
+/** The start of each bucket, and the end of the last one. */
+export function edgesOf({ fromMs, toMs, bucketMs }: Buckets): number[] {
+  const length = Math.ceil((toMs - fromMs) / bucketMs) + 1
+  return Array.from({ length }, (_, index) => Math.min(toMs, fromMs + index * bucketMs))
 }

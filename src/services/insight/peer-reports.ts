@@ -3,8 +3,9 @@ import { json, type Call } from '../../replication/routing/call.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Waiters } from '../../base/time/waiters.ts'
-import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
-import type { KeyedChange } from './events/change-log.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import type { ReplicaRow } from './cluster-view.ts'
+import type { KeyedChange } from './changes.ts'
 
 /** How long a peer holds a request while it has no news. */
 export const POLL_MS = 10_000
@@ -14,15 +15,6 @@ const PAUSE_MS = 25
 /** A report of many partitions is costly to make, so the pause grows with it. */
 const PAUSE_MS_PER_PARTITION = 0.05
 
-/** A partition that a broker leads. A tuple, because a report has thousands of them. */
-export type LedPartition = readonly [
-  group: GroupId,
-  config: number,
-  round: number,
-  inSyncCount: number,
-  ...lagging: BrokerId[],
-]
-
 const positionSchema = z.object({ bootId: z.string(), sequence: z.number(), version: z.number() })
 /** How much of a broker's news the asking broker has. */
 export type Position = z.infer<typeof positionSchema>
@@ -30,7 +22,8 @@ export type Position = z.infer<typeof positionSchema>
 export interface Report {
   readonly position: Position
   readonly changes: readonly KeyedChange[]
-  readonly led: readonly LedPartition[]
+  /** A broker of an older version reports its leaders in another form, which is not read. */
+  readonly leaders?: readonly ReplicaRow[] | undefined
 }
 
 const changeSchema = z.object({
@@ -41,7 +34,9 @@ const changeSchema = z.object({
 const reportSchema = z.object({
   position: positionSchema,
   changes: z.array(z.custom<KeyedChange>((keyed) => changeSchema.safeParse(keyed).success)),
-  led: z.array(z.custom<LedPartition>(Array.isArray)),
+  leaders: z
+    .array(z.custom<ReplicaRow>((row) => Array.isArray(row) && row.slice(1, 4).every(Array.isArray)))
+    .optional(),
 })
 
 interface Options {
@@ -57,7 +52,7 @@ interface Options {
 interface Poll {
   readonly stop: AbortController
   hasAnswered: boolean
-  led: readonly LedPartition[] | undefined
+  led: readonly ReplicaRow[] | undefined
 }
 
 /** Fetches the reports of the other brokers by long polling, but only while a client watches. */
@@ -78,8 +73,8 @@ export class PeerReports {
     })
   }
 
-  /** Undefined if the broker has not reported, as one of an older version never does. */
-  ledBy(broker: BrokerId): readonly LedPartition[] | undefined {
+  /** Undefined if the broker has not reported its leaders. */
+  ledBy(broker: BrokerId): readonly ReplicaRow[] | undefined {
     return this.#polls.get(broker)?.led
   }
 
@@ -111,19 +106,20 @@ export class PeerReports {
   async #run(broker: BrokerId, poll: Poll): Promise<void> {
     const { calls, clock, onReport } = this.#options
     const { signal } = poll.stop
-    const context = { group: CONTROLLER_GROUP, timeoutMs: 2 * POLL_MS, abort: { signal } }
+    const context = { timeoutMs: 2 * POLL_MS, abort: { signal } }
     let position: Position | undefined
     while (!signal.aborted) {
-      const report = await calls.at(broker, this.#call, position, context).catch(() => undefined)
+      const report = await calls.ask(broker, this.#call, position, context)
       if (signal.aborted) return
       const hasNews =
         report === undefined ? poll.led !== undefined : report.position.version !== position?.version
       poll.hasAnswered = true
-      poll.led = report?.led
+      poll.led = report?.leaders
       position = report?.position
       if (hasNews) onReport(report?.changes ?? [])
       this.#waiters.wake('answer')
-      const pauseMs = report === undefined ? RETRY_MS : PAUSE_MS + report.led.length * PAUSE_MS_PER_PARTITION
+      const pauseMs =
+        report === undefined ? RETRY_MS : PAUSE_MS + (report.leaders?.length ?? 0) * PAUSE_MS_PER_PARTITION
       await this.#waiters.next('pause', pauseMs, clock, signal)
     }
   }

@@ -1,84 +1,54 @@
-import { isInternalTopic, type Topic } from '../../base/topic.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import { Throttle } from '../../base/time/throttle.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
-import type { GroupState, Inspector } from '../../replication/routing/inspect.ts'
+import type { Inspector } from '../../replication/routing/inspect.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
-import type { Leaderships } from '../metadata/placement/leadership-reports.ts'
-import type { PartitionState, Topics } from '../metadata/port/topics.ts'
-import { ClusterStatus } from './cluster-status.ts'
+import type { Topics } from '../metadata/port/topics.ts'
 import { ClusterEvents } from './cluster-events.ts'
-import { statisticsService } from './statistics/service.ts'
-import type { Sources } from './statistics/sources.ts'
-import { StopChecks } from './stop-checks.ts'
+import { clusterStatus, describePartitions, paxosState } from './cluster-status.ts'
+import { Survey } from './cluster-view.ts'
+import { clusterStatistics, type DiskSpace } from './statistics.ts'
+import { checkStop } from './stop-checks.ts'
 import { Traces } from './traces.ts'
 
 interface Uses {
   readonly metadataGroup: MetadataGroup
   readonly inspector: Inspector
-  readonly leaderships: Leaderships
 }
 
 /** Shows the state of the cluster, and changes nothing. */
-export function insightService(node: Node<Metadata>, { disk }: Pick<Sources, 'disk'>) {
-  return ({ metadataGroup: group, inspector, leaderships }: Uses) => {
-    const { metadata, router } = node
-    const parts = { ...node, self: node.self.broker, group }
-    const status = new ClusterStatus({
-      ...parts,
-      leaderships,
-      fencedReason: () => node.voteEligibility.reason,
-    })
-    const events = new ClusterEvents({ ...parts, status })
-    const stopChecks = new StopChecks({ ...node, brokers: () => status.members() })
+export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskSpace }) {
+  return ({ metadataGroup, inspector }: Uses) => {
+    const survey = new Survey(node)
+    const perRequest = new Throttle(node.clock)
+    const status = clusterStatus(node, survey)
+    const events = new ClusterEvents({ ...node, group: metadataGroup, status, survey })
     const traces = new Traces(node)
-    const statistics = statisticsService({
-      ...node,
-      disk,
-      liveBrokers: () =>
-        metadata.brokers().flatMap(({ id }) => (router.calls.routes.reaches(id) ? [id] : [])),
-      isInternal: (partition) => isInternalTopic(metadata.partition(partition)?.topic.name ?? ''),
-    })
     const topics: Pick<Topics, 'describe' | 'paxos' | 'trace'> = {
-      describe: async (topic) => describe(topic, await inspector.topic(topic)),
-      paxos: async (topic, partition) => {
-        const past = traces.past(topic.partitions[partition]!.group)
-        return Object.assign(...(await Promise.all([inspector.partition(topic, partition), past])))
+      describe: async (topic) => describePartitions(topic, await survey.partitions(topic.partitions)),
+      async paxos(topic, partition) {
+        const [state, past] = await Promise.all([
+          paxosState({ self: node.self.broker, survey, inspector }, topic, partition),
+          traces.past(topic.partitions[partition]!.group),
+        ])
+        return { ...state, ...past }
       },
       trace: (topic, partition, slot) => traces.watch(topic.partitions[partition]!.group, slot),
     }
     const cluster = {
-      controller: status.controller.bind(status),
-      name: status.name.bind(status),
-      featureLevel: status.featureLevel.bind(status),
-      brokers: status.members.bind(status),
-      describe: status.describe,
+      ...status,
       watch: events.watch.bind(events),
-      checkStop: stopChecks.check.bind(stopChecks),
+      async checkStop(broker: BrokerId) {
+        const view = await survey.leaders()
+        return perRequest.run(() => checkStop(broker, view, status.brokers(), node.metadata))
+      },
     }
     return {
-      ports: { topics, cluster, statistics },
-      provides: { status, events, stopChecks, traces, statistics },
+      ports: { topics, cluster, statistics: clusterStatistics(node, survey, perRequest, disk) },
+      provides: {},
       ready: () => events.caughtUp(),
       stop: () => events.stop(),
     } satisfies RunningService
   }
-}
-
-function describe(topic: Topic, states: readonly (GroupState | undefined)[]): readonly PartitionState[] {
-  return topic.partitions.map(({ partition, replicas }) => {
-    const state = states[partition]
-    const isLeaders = state?.role === 'leader'
-    const whole = state?.isPartial === true ? undefined : state
-    return {
-      partition,
-      leader: state?.leader,
-      replicas,
-      inSync: isLeaders
-        ? state.replicas.filter((voter) => voter.inSync).map((voter) => voter.broker)
-        : undefined,
-      logStart: whole?.logStart,
-      highWatermark: whole?.highWatermark,
-      sizeBytes: whole?.sizeBytes,
-    }
-  })
 }

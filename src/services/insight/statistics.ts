@@ -1,14 +1,90 @@
 import { z } from 'zod'
-import { Partition } from '../log/partition.ts'
-import { INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/rate-history.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
-import type { Topic } from '../../base/topic.ts'
-import { ask, askInTurn } from './statistics/ask.ts'
-import { addRun, currentRate, zeros } from './statistics/counts.ts'
-import type { Rates, RatesQuery, Series } from './port/statistics.ts'
-import type { Sources } from './statistics/sources.ts'
-import { hasCurrent, type ReplicaStats, type Surveyed } from './cluster-view.ts'
+import { sharedRun } from '../../base/time/shared-run.ts'
+import type { Throttle } from '../../base/time/throttle.ts'
+import { isInternalTopic, type Topic } from '../../base/topic.ts'
+import type { Node } from '../../replication/node.ts'
+import { json, type Call } from '../../replication/routing/call.ts'
+import { Partition } from '../log/replica/partition.ts'
+import { addRun, currentRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/replica/rate-history.ts'
+import type { Metadata } from '../metadata/machine/metadata.ts'
+import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaFigures, type Survey } from './cluster-view.ts'
+import { HistogramReader } from './histogram.ts'
+import type { BrokerStats, Rates, RatesQuery, Series, Statistics, TopicStats } from './port/statistics.ts'
+
+export interface DiskSpace {
+  readonly freeBytes: number | undefined
+  readonly sizeBytes: number | undefined
+}
+
+/** `throttle` paces the work of each request. */
+export function clusterStatistics(
+  node: Node<Metadata>,
+  survey: Survey,
+  throttle: Throttle,
+  disk: DiskSpace,
+): Statistics {
+  const { calls } = node.router
+  const rates = new RateReader(node)
+  const histograms = new HistogramReader(node)
+  const brokerCall = calls.define({
+    name: 'broker-stats',
+    request: json<undefined>(),
+    reply: json<BrokerStats>(),
+    effect: () => 'read-only',
+    run: () => ownStats(node, disk),
+  })
+  const askBrokers = () => {
+    const brokers = node.metadata.brokers().map(({ id }) => id)
+    return calls.askAll(brokers, brokerCall, undefined, { timeoutMs: ASK_TIMEOUT_MS })
+  }
+  return {
+    async topics(topics) {
+      const view = await survey.recent('all')
+      return throttle.run(() => topics.map((topic) => topicStats(view, topic)))
+    },
+    async rates(topics, query) {
+      const view = await survey.recent('all')
+      return throttle.run(() => rates.read(view, topics, query))
+    },
+    histogram: (topic, query) => histograms.read(topic, query),
+    brokers: sharedRun(() => survey.throttle.run(askBrokers)),
+  }
+}
+
+function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: DiskSpace): BrokerStats {
+  const nowMs = wallMs()
+  let recordsPerSecond = 0
+  for (const partition of registry.partitions()) {
+    if (!(partition instanceof Partition)) continue
+    const led = partition.rates.runs(intervalAt(nowMs)).filter(({ leader }) => leader === self.broker)
+    if (led.length === 0 || isInternalTopic(metadata.partition(partition.group)?.topic.name ?? '')) continue
+    recordsPerSecond += currentRate(led, nowMs)
+  }
+  return {
+    diskFreeBytes: disk.freeBytes,
+    diskSizeBytes: disk.sizeBytes,
+    recordsPerSecond,
+    stages: stages.recent(),
+  }
+}
+
+function topicStats(view: ClusterView, topic: Topic): TopicStats {
+  const stats = { missingCount: 0, records: 0, sizeBytes: 0, recordsPerSecond: 0, recentRecords: 0 }
+  for (const { group } of topic.partitions) {
+    const [best, replicas] = [view.bestFigures(group), view.figures(group)]
+    if (best === undefined) {
+      stats.missingCount++
+      continue
+    }
+    stats.records += Math.max(0, best.highWatermark - best.logStart)
+    stats.sizeBytes += best.sizeBytes
+    // A replica that has restarted or lags behind has counted too few records, but none has counted too many.
+    stats.recordsPerSecond += Math.max(...replicas.map((replica) => replica.recordsPerSecond))
+    stats.recentRecords += Math.max(...replicas.map((replica) => replica.recentRecords))
+  }
+  return { ...stats, leaders: topic.partitions.map(({ group }) => view.leader(group)) }
+}
 
 const requestSchema = z.object({
   first: z.int(),
@@ -30,13 +106,13 @@ interface Busy {
 }
 
 /** Adds up the histories of partitions. Each broker adds up its share, so that only the sums cross the network. */
-export class RateReader {
-  readonly #sources: Sources
+class RateReader {
+  readonly #node: Node
   readonly #call: Call<Request, [series: number, counts: number[]][]>
 
-  constructor(sources: Sources) {
-    this.#sources = sources
-    this.#call = sources.router.calls.define({
+  constructor(node: Node) {
+    this.#node = node
+    this.#call = node.router.calls.define({
       name: 'rates',
       request: json(requestSchema),
       reply: json(),
@@ -45,21 +121,23 @@ export class RateReader {
     })
   }
 
-  async read(surveyed: Surveyed, topics: readonly Topic[], { by, minutes }: RatesQuery): Promise<Rates> {
-    const nowMs = this.#sources.wallMs()
+  async read(view: ClusterView, topics: readonly Topic[], { by, minutes }: RatesQuery): Promise<Rates> {
+    const nowMs = this.#node.wallMs()
     const stepCount = (minutes * 60_000) / INTERVAL_MS
     const first = intervalAt(nowMs) - stepCount
-    const { busy, unknownCount, completeFromMs } = findBusy(surveyed, topics)
+    const { busy, unknownCount, completeFromMs } = findBusy(view, topics)
     const sums: Sums = new Map()
-    const unanswered = await askInTurn(busy, async (broker, asked) => {
-      const groups: Request['groups'] = asked.map((one) => [
-        one.group,
-        by === 'topic' ? one.topicIndex : null,
-      ])
-      const reply = await ask(this.#sources, broker, this.#call, { first, length: stepCount + 1, groups })
-      for (const [key, counts] of reply ?? [])
-        addRun(sumOf(sums, key, counts.length), first, { first, counts })
-      return reply === undefined ? asked : []
+    const unanswered = await this.#node.router.calls.askInTurn(busy, this.#call, {
+      timeoutMs: ASK_TIMEOUT_MS,
+      request: (asked): Request => ({
+        first,
+        length: stepCount + 1,
+        groups: asked.map(({ group, topicIndex }) => [group, by === 'topic' ? topicIndex : null]),
+      }),
+      take(reply) {
+        for (const [key, counts] of reply) addRun(sumOf(sums, key, counts.length), first, { first, counts })
+        return []
+      },
     })
     const series = new Map<string, Series>()
     for (const [key, counts] of sums) {
@@ -80,7 +158,7 @@ export class RateReader {
   }
 
   #sumHere({ first, length, groups }: Request): Sums {
-    const { registry, wallMs } = this.#sources
+    const { registry, wallMs } = this.#node
     const now = intervalAt(wallMs())
     const sums: Sums = new Map()
     for (const [group, key] of groups) {
@@ -92,22 +170,25 @@ export class RateReader {
 }
 
 function sumOf(sums: Sums, key: number, length: number): number[] {
-  if (!sums.has(key)) sums.set(key, zeros(length))
+  if (!sums.has(key))
+    sums.set(
+      key,
+      Array.from({ length }, () => 0),
+    )
   return sums.get(key)!
 }
 
-function findBusy(surveyed: Surveyed, topics: readonly Topic[]) {
+function findBusy(view: ClusterView, topics: readonly Topic[]) {
   const busy: Busy[] = []
   let unknownCount = 0
   let completeFromMs = 0
   for (const [topicIndex, topic] of topics.entries()) {
     for (const { group } of topic.partitions) {
-      const found = surveyed.get(group)
-      if (!hasCurrent(found)) {
+      const replicas = view.figures(group).toSorted(bestHistoryFirst)
+      if (replicas.length === 0) {
         unknownCount++
         continue
       }
-      const replicas = found.filter(({ isBehind }) => !isBehind).sort(bestHistoryFirst)
       completeFromMs = Math.max(completeFromMs, replicas[0]!.completeFromMs)
       if (replicas.some(({ recentRecords }) => recentRecords > 0))
         busy.push({ group, topicIndex, brokers: replicas.map(({ broker }) => broker) })
@@ -117,6 +198,6 @@ function findBusy(surveyed: Surveyed, topics: readonly Topic[]) {
 }
 
 /** The best replica has counted the most records, which is usually the one that has run the longest. */
-function bestHistoryFirst(a: ReplicaStats, b: ReplicaStats): number {
+function bestHistoryFirst(a: ReplicaFigures, b: ReplicaFigures): number {
   return b.recentRecords - a.recentRecords || a.completeFromMs - b.completeFromMs
 }

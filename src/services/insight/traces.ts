@@ -1,43 +1,31 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
-import { sleep, type Clock } from '../../base/time/clock.ts'
+import { sleep } from '../../base/time/clock.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import { Collector, type TimedReport } from '../../consensus/trace/collector.ts'
 import type { Episode } from '../../consensus/trace/event.ts'
 import { withOutage } from '../../consensus/trace/outage.ts'
-import type { TraceRequest } from '../../consensus/trace/recorder.ts'
-import type { RecentPast } from '../../consensus/trace/recent-past.ts'
+import { type TraceRequest, LOG_END_SLOTS } from '../../consensus/trace/recorder.ts'
+import type { RecentPast, OriginRun } from '../../consensus/trace/recent-past.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
-import type { Placements } from '../../replication/hosting/group-kind.ts'
-import type { Registry } from '../../replication/hosting/registry.ts'
+import type { Node } from '../../replication/node.ts'
 import { json, type Call } from '../../replication/routing/call.ts'
-import { joinPasts } from './join-pasts.ts'
-import type { Router } from '../../replication/routing/router.ts'
+import { LEADERSHIPS_MAX, type Leadership } from '../../consensus/trace/leadership.ts'
 
 /** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
 const POLL_MS = 500
-/** Each watch polls by itself, over the lanes that also carry forwarded writes. */
-
-interface TracesOptions {
-  readonly registry: Registry
-  readonly router: Pick<Router, 'calls'>
-  readonly metadata: Pick<Placements, 'partition'>
-  readonly clock: Clock
-  readonly bootId: string
-  readonly time: { nowMs(): number }
-}
 
 /** Collects what the replicas of a group have traced (src/consensus/trace/DESIGN.md). */
 export class Traces {
-  readonly #options: TracesOptions
+  readonly #node: Node
   readonly #report: Call<TraceRequest, TimedReport | null>
   readonly #past: Call<null, RecentPast>
   readonly #throttle: Throttle
 
-  constructor(options: TracesOptions) {
-    this.#options = options
-    this.#throttle = new Throttle(options.clock)
-    const { router, registry, clock, bootId } = options
+  constructor(node: Node) {
+    this.#node = node
+    this.#throttle = new Throttle(node.clock)
+    const { router, registry, clock, bootId } = node
     this.#report = router.calls.define({
       name: 'trace',
       request: json(z.object({ position: z.number(), version: z.number(), slot: z.number().optional() })),
@@ -64,9 +52,8 @@ export class Traces {
   /** The latest elections, and the ballots of the latest slots, as far as the live replicas remember them. */
   async past(group: GroupId): Promise<RecentPast> {
     const context = { group, timeoutMs: POLL_MS }
-    const ask = (broker: BrokerId) =>
-      this.#options.router.calls.at(broker, this.#past, null, context).catch(() => [])
-    return joinPasts((await Promise.all(this.#liveReplicas(group).map(ask))).flat())
+    const pasts = await this.#node.router.calls.askAll(this.#replicas(group), this.#past, null, context)
+    return joinPasts([...pasts.values()])
   }
 
   /**
@@ -75,7 +62,7 @@ export class Traces {
    * topic is deleted.
    */
   async *watch(group: GroupId, slot?: number): AsyncGenerator<readonly Episode[], never> {
-    const { clock, time } = this.#options
+    const { clock, time } = this.#node
     const collector = new Collector(slot)
     const epochMs = time.nowMs() - clock.nowMs()
     // The first exchange carries the history and is slow. The second one measures the clocks more precisely.
@@ -105,22 +92,52 @@ export class Traces {
 
   /** A broker that does not respond, or runs an older version, contributes nothing. */
   async #poll(group: GroupId, collector: Collector): Promise<void> {
-    const { router, clock } = this.#options
+    const { router, clock } = this.#node
     const ask = async (broker: BrokerId) => {
       const askedAtMs = clock.nowMs()
       const context = { group, timeoutMs: POLL_MS }
       const request = collector.requestFor(broker)
-      const report = await router.calls.at(broker, this.#report, request, context).catch(() => null)
-      if (report !== null) collector.add(broker, report, askedAtMs, clock.nowMs())
+      const report = await router.calls.ask(broker, this.#report, request, context)
+      if (report) collector.add(broker, report, askedAtMs, clock.nowMs())
     }
-    await Promise.all(this.#liveReplicas(group).map(ask))
+    await Promise.all(this.#replicas(group).map(ask))
   }
 
-  #liveReplicas(group: GroupId): BrokerId[] {
-    const { metadata, router } = this.#options
-    const placement = metadata.partition(group)?.placement
+  #replicas(group: GroupId): BrokerId[] {
+    const placement = this.#node.metadata.partition(group)?.placement
     if (placement === undefined) throw new SynodError('topic-not-found', 'The topic was deleted.')
-    const brokers = new Set([...placement.replicas, ...placement.learners])
-    return [...brokers].filter((broker) => router.calls.routes.reaches(broker))
+    return [...new Set([...placement.replicas, ...placement.learners])]
   }
+}
+
+/** Joins what several replicas remember. Each knows only what happened since its broker started. */
+function joinPasts(pasts: readonly RecentPast[]): RecentPast {
+  return {
+    leaderships: joinLeaderships(pasts.flatMap(({ leaderships }) => leaderships)),
+    logEnd: joinRuns(pasts.flatMap(({ logEnd }) => logEnd)),
+  }
+}
+
+/** The leader's own account of its election is exact. Otherwise the earliest one is the closest. */
+function joinLeaderships(accounts: readonly Leadership[]): Leadership[] {
+  const best = new Map<string, Leadership>()
+  for (const account of accounts.toSorted((a, b) => a.sinceMs - b.sinceMs))
+    if (!best.has(account.ballot) || account.seenBy === account.leader) best.set(account.ballot, account)
+  return [...best.values()]
+    .sort((a, b) => b.ballot.localeCompare(a.ballot, 'en', { numeric: true }))
+    .slice(0, LEADERSHIPS_MAX)
+}
+
+/** All replicas agree on chosen slots, so runs that overlap have the same ballot. */
+function joinRuns(runs: readonly OriginRun[]): OriginRun[] {
+  const first = Math.max(0, ...runs.map(({ lastSlot }) => lastSlot)) + 1 - LOG_END_SLOTS
+  const joined: OriginRun[] = []
+  for (const run of runs
+    .filter(({ lastSlot }) => lastSlot >= first)
+    .sort((a, b) => a.firstSlot - b.firstSlot)) {
+    const last = joined.at(-1)
+    if (last?.ballot === run.ballot) last.lastSlot = Math.max(last.lastSlot, run.lastSlot)
+    else joined.push({ ...run, firstSlot: Math.max(first, run.firstSlot) })
+  }
+  return joined
 }

@@ -220,9 +220,10 @@ export class PartitionLog implements Log {
     const { calls } = this.#router
     for (const broker of this.#router.replicasOf(placement)) {
       if (broker === calls.self) continue
-      const reply = await calls
-        .at(broker, call, request, { group: placement.group, timeoutMs: READ_TIMEOUT_MS })
-        .catch(() => undefined)
+      const reply = await calls.ask(broker, call, request, {
+        group: placement.group,
+        timeoutMs: READ_TIMEOUT_MS,
+      })
       if (reply !== undefined) yield reply
     }
   }

@@ -4,13 +4,12 @@ import { majority } from '../../base/majority.ts'
 import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { definitionFor, type CommandRequest } from './machine/commands.ts'
 import { REPLICATION_FACTOR_MAX } from './machine/commands/definition.ts'
-import type { MetadataGroup } from './machine/metadata-group.ts'
+import type { Node } from '../../replication/node.ts'
+import { COMMAND_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-group.ts'
 import type { CommandResult } from './machine/outcomes.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
-import { liveViewOf, type BrokerHealth } from './operations/operation-obstacles.ts'
+import { liveViewOf, registeredHealth } from './operations/operation-obstacles.ts'
 import { place } from './placement/placement.ts'
-
-const COMMAND_TIMEOUT_MS = 5_000
 
 /** 'position' asks for the controller's commit index. */
 export type ControllerRequest = CommandRequest | { readonly kind: 'position' }
@@ -20,13 +19,8 @@ export interface ControllerResponse extends CommandResult {
   readonly slot: number
 }
 
-export interface ControllerOptions extends BrokerHealth {
-  /** The member's registered store is known to be lost. */
-  isStoreLost(broker: BrokerId): boolean
+interface ControllerOptions extends Pick<Node, 'peers' | 'store' | 'clock' | 'wallMs'> {
   readonly group: MetadataGroup
-  readonly clusterId: () => string
-  readonly wallMs: () => number
-  readonly random: () => number
 }
 
 /** Runs on the leader of the metadata group. Validates requests, places partitions and proposes commands. */
@@ -53,9 +47,9 @@ export class Controller {
       voters: group.voters,
       wallMs,
       place: (...asked) => this.#place(...asked),
-      admit: (spec) => checkAdmission(spec, liveViewOf(metadata, this.#options)),
+      admit: (spec) => checkAdmission(spec, liveViewOf(metadata, registeredHealth(this.#options.peers))),
     })
-    const { outcome, slot } = await group.submit(command, COMMAND_TIMEOUT_MS)
+    const { outcome, slot } = await group.submit(command)
     if (outcome.kind === 'rejected')
       throw new SynodError(outcome.problem.code, outcome.problem.detail, outcome.problem)
     return outcome.kind === 'done' ? { slot, ...outcome.result } : { slot }
@@ -77,18 +71,21 @@ export class Controller {
 
   /** The first command copies the cluster's id from the stores into the metadata. */
   async #formCluster(): Promise<void> {
-    const { group, clusterId } = this.#options
+    const { group, store } = this.#options
     if (group.metadata.clusterId !== '') return
     const level = group.metadata.supportedLevels.min
-    await group.submit(
-      { kind: 'formCluster', clusterId: clusterId(), level, founders: group.voters },
-      COMMAND_TIMEOUT_MS,
-    )
+    await group.submit({
+      kind: 'formCluster',
+      clusterId: store.identity.clusterId,
+      level,
+      founders: group.voters,
+    })
   }
 
   /** Prefers live brokers with free disk space. If they are too few, uses all live brokers, then all brokers. */
   #place(partitionCount: number, asked: number | null, already = 0): readonly (readonly BrokerId[])[] {
-    const { group, isAlive, isFull, isStoreLost, random } = this.#options
+    const { group, peers, clock } = this.#options
+    const { isVotingAsRegistered, isFull, isStoreLost } = peers
     const total = already + partitionCount
     if (!isCount(total, PARTITIONS_PER_TOPIC_MAX)) {
       const detail = `A topic has 1 to ${PARTITIONS_PER_TOPIC_MAX} partitions, not ${total}.`
@@ -101,10 +98,15 @@ export class Controller {
       const detail = `The replication factor must be 1 to ${REPLICATION_FACTOR_MAX}, not ${replicationFactor}.`
       throw new SynodError('invalid-config', detail, { hint: 'Use 3 to survive one lost broker, 5 for two.' })
     }
-    const alive = loads.filter(({ id }) => isAlive(id))
+    const alive = loads.filter(({ id }) => isVotingAsRegistered(id))
     const withRoom = alive.filter(({ id }) => !isFull(id))
     const brokers = [withRoom, alive].find(({ length }) => length >= replicationFactor) ?? loads
-    const placed = place({ partitionCount, replicationFactor, brokers, seed: Math.floor(random() * 2 ** 32) })
+    const placed = place({
+      partitionCount,
+      replicationFactor,
+      brokers,
+      seed: Math.floor(clock.random() * 2 ** 32),
+    })
     // A new partition starts with the registered stores. If too many are lost, it would never have a majority.
     const doomed = placed.find((set) => set.filter((id) => !isStoreLost(id)).length < majority(set.length))
     if (doomed === undefined) return placed

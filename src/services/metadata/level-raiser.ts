@@ -15,13 +15,13 @@ export class LevelRaiser {
   due(
     metadata: Metadata,
     voters: readonly BrokerId[],
-    isAlive: (broker: BrokerId) => boolean,
+    isVoting: (broker: BrokerId) => boolean,
     nowMs: number,
   ): number | undefined {
     const brokers = metadata.brokers()
     const level = commonLevel(brokers)
     const isComplete =
-      voters.every((id) => metadata.broker(id) !== undefined) && brokers.every(({ id }) => isAlive(id))
+      voters.every((id) => metadata.broker(id) !== undefined) && brokers.every(({ id }) => isVoting(id))
     if (!isComplete || level <= metadata.level) this.reset()
     else if (this.#candidate?.level !== level) this.#candidate = { level, sinceMs: nowMs }
     return this.#candidate !== undefined && nowMs - this.#candidate.sinceMs >= this.#delayMs

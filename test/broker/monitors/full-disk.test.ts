@@ -85,9 +85,12 @@ test('every broker reports which disks are full', async (t) => {
   const cluster = await TestCluster.start(t)
   cluster.broker(2).space = { freeBytes: 1, full: true }
   await cluster.until(() => {
-    for (const { services } of cluster.brokers)
+    for (const id of cluster.ids)
       assert.deepEqual(
-        services.status.brokers().map(({ disk }) => disk),
+        cluster
+          .ports(id)
+          .cluster.brokers()
+          .map(({ disk }) => disk),
         ['ok', 'full', 'ok'],
       )
   })

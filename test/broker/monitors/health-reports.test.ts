@@ -58,7 +58,7 @@ test('a replica that is cut off from its leader does not call itself in sync', a
   const { cluster, topic, follower } = await withTopic(t)
   cluster.isolate(follower)
   await cluster.pass(1_500)
-  const { replicas } = await cluster.finish(cluster.services(follower).inspector.partition(topic, 0))
+  const { replicas } = await cluster.finish(cluster.ports(follower).topics.paxos(topic, 0))
   assert.deepEqual(
     replicas.map(({ broker, inSync }) => [broker, inSync]),
     [[follower, false]],
@@ -67,12 +67,15 @@ test('a replica that is cut off from its leader does not call itself in sync', a
 
 test('the disk of a broker whose heartbeats do not arrive is unknown', async (t) => {
   const cluster = await TestCluster.start(t)
-  const { transport, services } = cluster.broker(1)
+  const { transport } = cluster.broker(1)
   const deliver = transport.handlers.onHeartbeat
   transport.handlers.onHeartbeat = (from, heartbeat) => (from === 2 ? undefined : deliver(from, heartbeat))
   await cluster.pass(1_500)
   assert.deepEqual(
-    services.status.members().map(({ state, disk }) => `${state} ${disk}`),
+    cluster
+      .ports(1)
+      .cluster.brokers()
+      .map(({ state, disk }) => `${state} ${disk}`),
     ['alive ok', 'alive undefined', 'alive ok'],
   )
 })

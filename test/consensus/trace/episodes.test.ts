@@ -8,6 +8,10 @@ import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { arrowsOf, assertCausal, assertInOrder } from './support.ts'
 
+function traceAt(cluster: TestCluster, at: number, topic: Topic, slot?: number) {
+  return cluster.ports(at).topics.trace(topic, 0, slot) as AsyncGenerator<readonly Episode[], never>
+}
+
 /** What a watcher at broker `at` gets first. */
 async function history(
   cluster: TestCluster,
@@ -15,9 +19,7 @@ async function history(
   topic: Topic,
   slot?: number,
 ): Promise<readonly Episode[]> {
-  const { value } = await cluster.finish(
-    cluster.services(at).traces.watch(topic.partitions[0]!.group, slot).next(),
-  )
+  const { value } = await cluster.finish(traceAt(cluster, at, topic, slot).next())
   for (const { events } of value) assertCausal(events)
   return value
 }
@@ -164,7 +166,7 @@ test('Samples a watched partition, although other partitions have used up the bu
   }
   await append(cluster, topic, 1)
   await cluster.pass(200)
-  const watch = cluster.services(1).traces.watch(topic.partitions[0]!.group)
+  const watch = traceAt(cluster, 1, topic)
   const next = async () => (await cluster.finish(watch.next())).value.filter(({ kind }) => kind === 'slot')
   assert.deepEqual(await next(), [])
   await append(cluster, topic, 3)
@@ -179,11 +181,10 @@ test('Samples a watched partition, although other partitions have used up the bu
 test('Keeps only a sample of a busy partition, and each sampled path is whole', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
-  const { group } = topic.partitions[0]!
   await cluster.pass(4_000)
   await append(cluster, topic, 60)
   assert.ok((await history(cluster, 1, topic, 59)).every(({ slot }) => slot !== 59))
-  const watch = cluster.services(1).traces.watch(group)
+  const watch = traceAt(cluster, 1, topic)
   await cluster.finish(watch.next())
   await append(cluster, topic, 60)
   await cluster.finish(watch.next())

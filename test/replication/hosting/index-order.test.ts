@@ -5,7 +5,7 @@ import { turns } from '../../support/virtual-clock.ts'
 
 test('the index never knows of a partition whose first state record is not on disk', async (t) => {
   const cluster = await TestCluster.start(t, { tuning: { indexDelayMs: 5 } })
-  const follower = cluster.others(Number(cluster.services(1).status.controller()))[0]!
+  const follower = cluster.others(Number(cluster.ports(1).cluster.controller()))[0]!
   const { journal } = cluster.disk(follower)
   journal.pause()
   const creating = cluster.services(cluster.others(follower)[0]!).directory.create('orders', {

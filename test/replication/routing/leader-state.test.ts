@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { leaderState, type GroupState } from '../../../src/replication/routing/inspect.ts'
+import { Inspector, type GroupState } from '../../../src/replication/routing/inspect.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/base/ids.ts'
 
 const GROUP = groupId(1)
@@ -13,11 +13,12 @@ async function found(leader: number, hint: number | undefined, knows: readonly n
     const named = broker === leader || knows.includes(broker) ? { leader: brokerId(leader) } : {}
     return { answeredBy: broker, role: broker === leader ? 'leader' : 'retired', ...named } as GroupState
   }
-  const state = await leaderState(
-    { group: GROUP, replicas: [1, 2, 3, 4, 5, 6, 7].map(brokerId) },
-    { leaderOf: () => (hint === undefined ? undefined : brokerId(hint)) },
-    { at: async (broker) => [stateAt(broker)] },
-  )
+  const router = {
+    leaderOf: () => (hint === undefined ? undefined : brokerId(hint)),
+    calls: { define: () => {}, ask: async (broker: BrokerId) => [stateAt(broker)] },
+  }
+  const inspector = new Inspector({ router } as unknown as ConstructorParameters<typeof Inspector>[0])
+  const state = await inspector.leaderState({ group: GROUP, replicas: [1, 2, 3, 4, 5, 6, 7].map(brokerId) })
   return { answeredBy: state?.answeredBy, asked }
 }
 

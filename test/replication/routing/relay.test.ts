@@ -58,10 +58,11 @@ test('a replica that has no link to the others writes and reads through two rela
 
 test('a broker without a link to the controller changes topics and keys', async (t) => {
   const { cluster } = await withTopic(t)
-  const controller = cluster.services(1).status.controller()!
+  const controller = cluster.ports(1).cluster.controller()!
   const [entry] = cluster.others(controller) as [number]
   await cut(cluster, [[entry, controller]])
-  const { directory, access, status } = cluster.services(entry)
+  const { directory, access } = cluster.services(entry)
+  const status = cluster.ports(entry).cluster
   assert.equal(status.controller(), controller)
   const spec = { partitions: 3, replicationFactor: undefined, config: {} }
   const { topic } = await cluster.finish(directory.create('invoices', spec))

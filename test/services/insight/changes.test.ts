@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { ChangeLog } from '../../../src/services/insight/events/change-log.ts'
-import { PartitionStates } from '../../../src/services/insight/events/partition-states.ts'
-import type { LedPartition } from '../../../src/services/insight/peer-reports.ts'
+import { ChangeLog } from '../../../src/services/insight/changes.ts'
+import { PartitionStates } from '../../../src/services/insight/cluster-events.ts'
+import { ClusterView, type ReplicaRow } from '../../../src/services/insight/cluster-view.ts'
 import { CLUSTER_FEED } from '../../../src/api/http/feeds/cluster-feed.ts'
 import { pumpFeed, type FeedSink } from '../../../src/api/http/feeds/feed.ts'
 import { encodeBody, json } from '../../../src/replication/routing/call.ts'
@@ -21,7 +21,7 @@ function watch(t: TestContext, cluster: TestCluster, at: number) {
   const events: ClusterEvent[] = []
   const options = { after: undefined, signal: stop.signal, seesTopic: () => true, seesOperations: () => true }
   const read = async () => {
-    for await (const batch of cluster.services(at).events.watch(options)) events.push(...batch.events)
+    for await (const batch of cluster.ports(at).cluster.watch(options)) events.push(...batch.events)
   }
   void read()
   const of = <Type extends ClusterEvent['type']>(type: Type) =>
@@ -104,9 +104,9 @@ test('a peer with a malformed report counts as one that does not report', async 
   const reports = [
     null,
     {},
-    { position, changes: [null], led: [] },
-    { position, changes: [{ key: 'k', change: { type: 'topic' } }], led: [] },
-    { position, changes: [], led: [7] },
+    { position, changes: [null], leaders: [] },
+    { position, changes: [{ key: 'k', change: { type: 'topic' } }], leaders: [] },
+    { position, changes: [], leaders: [7] },
   ]
   const odd: typeof serve = async (request, ...more) =>
     request.kind === 'cluster-changes' && reports.length > 0
@@ -126,13 +126,21 @@ test('a snapshot of 20,000 partitions is small, and trusts the higher ballot', (
     partitions: Array.from({ length: 1_000 }, (_, at) => ({ group: 1 + number * 1_000 + at, replicas })),
   })) as unknown as Topic[]
   const led = (length: number, round: number, inSync: number) =>
-    Array.from({ length }, (_, at): LedPartition => [groupId(1 + at), 1, round, inSync])
+    Array.from({ length }, (_, at): ReplicaRow => [
+      groupId(1 + at),
+      replicas,
+      replicas.slice(0, inSync),
+      [],
+      1,
+      round,
+    ])
   const reports = new Map([
     [brokerId(1), led(500, 2, 2)],
     [brokerId(2), led(19_998, 1, 3)],
     [brokerId(3), undefined],
   ])
-  const states = new PartitionStates(topics, reports, (group) => brokerId(group === 20_000 ? 3 : 2))
+  const view = new ClusterView(reports, (group) => brokerId(group === 20_000 ? 3 : 2))
+  const states = new PartitionStates(topics, view)
   const { copies, topics: listed } = states.visible(() => true)
   assert.equal(listed, undefined)
   assert.deepEqual(pluck(copies, 'partitionCount'), [1, 500, 19_498])

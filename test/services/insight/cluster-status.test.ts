@@ -7,20 +7,20 @@ test('all brokers name the same controller and the same members, with what they 
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)
   await cluster.until(() => {
-    const controllers = new Set(cluster.ids.map((id) => cluster.services(id).status.controller()))
+    const controllers = new Set(cluster.ids.map((id) => cluster.ports(id).cluster.controller()))
     assert.equal(controllers.size, 1)
-    for (const id of cluster.ids) {
-      const brokers = cluster.services(id).status.brokers()
-      assert.deepEqual(
-        brokers.map((broker) => [broker.id, broker.state, broker.replicaCount]),
-        [1, 2, 3].map((member) => [member, 'alive', 6]),
-      )
-      const leaderCount = brokers.reduce((sum, broker) => sum + broker.leaderCount, 0)
-      assert.equal(leaderCount, 6)
-      const own = brokers.find((broker) => broker.id === id)!
-      assert.equal(own.leaderCount, cluster.broker(id).node.registry.leaderCount)
-    }
   })
+  for (const id of cluster.ids) {
+    const brokers = await cluster.finish(cluster.ports(id).cluster.describe())
+    assert.deepEqual(
+      brokers.map((broker) => [broker.id, broker.state, broker.replicaCount]),
+      [1, 2, 3].map((member) => [member, 'alive', 6]),
+    )
+    const leaderCount = brokers.reduce((sum, broker) => sum + broker.leaderCount, 0)
+    assert.equal(leaderCount, 6)
+    const own = brokers.find((broker) => broker.id === id)!
+    assert.equal(own.leaderCount, cluster.broker(id).node.registry.leaderCount)
+  }
 })
 
 test('a broker without replicas reports the leader counts of all brokers', async (t) => {
@@ -34,7 +34,7 @@ test('a broker without replicas reports the leader counts of all brokers', async
     ),
   )
   for (const id of cluster.ids) {
-    const brokers = await cluster.finish(cluster.services(id).status.describe())
+    const brokers = await cluster.finish(cluster.ports(id).cluster.describe())
     assert.deepEqual(
       pluck(brokers, 'leaderCount'),
       cluster.ids.map((each) => cluster.broker(each).node.registry.leaderCount),
@@ -47,19 +47,19 @@ test('a broker that dies is shown as dead, one that is about to stop as draining
   await cluster.kill(3)
   cluster.broker(2).node.heartbeats.drain()
   await cluster.until(() =>
-    assert.deepEqual(pluck(cluster.services(1).status.brokers(), 'state'), ['alive', 'draining', 'dead']),
+    assert.deepEqual(pluck(cluster.ports(1).cluster.brokers(), 'state'), ['alive', 'draining', 'dead']),
   )
 })
 
 test('a broker that is left alone names no controller, though its replica still follows the last one', async (t) => {
   const cluster = await TestCluster.start(t)
-  const { status } = cluster.services(1)
+  const status = cluster.ports(1).cluster
   await cluster.until(() => assert.notEqual(status.controller(), undefined))
   const controller = status.controller()!
   const [left, other] = cluster.others(controller) as [number, number]
   await cluster.kill(controller)
   await cluster.kill(other)
-  await cluster.until(() => assert.equal(cluster.services(left).status.controller(), undefined))
+  await cluster.until(() => assert.equal(cluster.ports(left).cluster.controller(), undefined))
 })
 
 test('a leader says how far behind the brokers that follow it are', async (t) => {
@@ -67,20 +67,17 @@ test('a leader says how far behind the brokers that follow it are', async (t) =>
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
   const [first, second] = cluster.others(leader) as [number, number]
-  const lagOf = (answering: number, broker: number) =>
-    cluster
-      .services(answering)
-      .status.brokers()
-      .find(({ id }) => id === broker)?.lag
-  await cluster.until(() => assert.deepEqual(lagOf(leader, first), { slots: 0, ms: 0 }))
-  assert.equal(lagOf(first, second), undefined)
+  const lagOf = async (answering: number, broker: number) =>
+    (await cluster.finish(cluster.ports(answering).cluster.describe())).find(({ id }) => id === broker)?.lag
+  await cluster.pass(500)
+  assert.deepEqual(await lagOf(leader, first), { slots: 0, ms: 0 })
+  assert.equal(await lagOf(first, second), undefined)
   await cluster.kill(second)
   await cluster.finish(cluster.append(leader, topic, 'while it is away'))
-  await cluster.until(() => {
-    const behind = lagOf(leader, second)
-    assert.ok(behind !== undefined && behind.slots > 0 && behind.ms > 0)
-    assert.deepEqual(lagOf(leader, first), { slots: 0, ms: 0 })
-  })
+  await cluster.pass(500)
+  const behind = await lagOf(leader, second)
+  assert.ok(behind !== undefined && behind.slots > 0 && behind.ms > 0)
+  assert.deepEqual(await lagOf(leader, first), { slots: 0, ms: 0 })
 })
 
 test('a broker that is asked to stop hands over its partitions at once', async (t) => {

@@ -9,14 +9,13 @@ test('every broker reports the state that the partition leaders have', async (t)
   const topic = await cluster.topic('orders', {}, 6)
   await cluster.finish(cluster.append(1, topic, ['a', 'b'], { partition: 3 }))
   for (const id of cluster.ids) {
-    const states = await cluster.finish(cluster.services(id).inspector.topic(topic))
+    const states = await cluster.finish(cluster.ports(id).topics.describe(topic))
     assert.equal(states.length, 6)
     for (const [partition, state] of states.entries()) {
-      // Also from a broker without a replica and without a hint, which asks the preferred leader first.
-      assert.equal(state?.role, 'leader')
-      assert.equal(Number(state.answeredBy), cluster.leaderOf(topic, partition))
+      // Also from a broker without a replica and without a hint.
+      assert.equal(state.leader, cluster.leaderOf(topic, partition))
       assert.equal(state.highWatermark, partition === 3 ? 2 : 0)
-      assert.equal(state.replicas.filter((replica) => replica.inSync).length, 3)
+      assert.equal(state.inSync?.length, 3)
     }
   }
 })
@@ -28,7 +27,7 @@ test('a broker without a replica finds the leader while the preferred leader is 
   const asked = cluster.ids.find((id) => replicas.every((broker) => Number(broker) !== id))!
   await cluster.kill(Number(replicas[0]))
   await cluster.until(() => assert.ok(cluster.leaderOf(topic) > 0))
-  const state = await cluster.finish(cluster.services(asked).inspector.partition(topic, 0))
+  const state = await cluster.finish(cluster.ports(asked).topics.paxos(topic, 0))
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
@@ -43,7 +42,7 @@ test('a broker without a replica finds the leader after the previous one lost it
   await cluster.until(() => assert.equal(cluster.broker(leader).partition(group), undefined))
   await cluster.pass(1_000)
   const moved = cluster.broker(asked!).control.group.metadata.topic(topic.name)!
-  const state = await cluster.finish(cluster.services(asked!).inspector.partition(moved, 0))
+  const state = await cluster.finish(cluster.ports(asked!).topics.paxos(moved, 0))
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
@@ -54,7 +53,7 @@ test('a leader reports the progress and reachability of each replica', async (t)
   await cluster.kill(dead)
   await cluster.finish(cluster.append(leader, topic, 'b'))
   await cluster.pass(1_500)
-  const state = await cluster.finish(cluster.services(follower).inspector.partition(topic, 0))
+  const state = await cluster.finish(cluster.ports(follower).topics.paxos(topic, 0))
   assert.deepEqual([state.role, Number(state.answeredBy), state.chosen], ['leader', leader, 2])
   const byBroker = new Map(state.replicas.map((replica) => [Number(replica.broker), replica]))
   assert.equal(byBroker.get(leader)!.state, 'leader')
@@ -66,12 +65,12 @@ test('an isolated broker reports its own view and names no unreachable leader', 
   const { cluster, topic, leader } = await withTopic(t)
   const follower = cluster.others(leader)[0]!
   cluster.isolate(follower)
-  const state = await cluster.finish(cluster.services(follower).inspector.partition(topic, 0))
+  const state = await cluster.finish(cluster.ports(follower).topics.paxos(topic, 0))
   assert.deepEqual([Number(state.answeredBy), state.role], [follower, 'follower'])
   await cluster.pass(5_000)
-  const later = await cluster.finish(cluster.services(follower).inspector.partition(topic, 0))
+  const later = await cluster.finish(cluster.ports(follower).topics.paxos(topic, 0))
   assert.deepEqual([Number(later.answeredBy), later.leader], [follower, undefined])
-  const brokers = await cluster.finish(cluster.services(follower).status.describe())
+  const brokers = await cluster.finish(cluster.ports(follower).cluster.describe())
   assert.equal(
     brokers.reduce((sum, { leaderCount }) => sum + leaderCount, 0),
     0,

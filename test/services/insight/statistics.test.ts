@@ -10,7 +10,7 @@ const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0)
 
 function reader(cluster: TestCluster, topic: Topic) {
   const rates = (at: number, by: RatesQuery['by']) =>
-    cluster.finish(cluster.services(at).statistics.rates([topic], { by, minutes: 1 }))
+    cluster.finish(cluster.ports(at).statistics.rates([topic], { by, minutes: 1 }))
   return {
     rates,
     /** The number of records in each step that has any, by series. */
@@ -20,9 +20,9 @@ function reader(cluster: TestCluster, topic: Topic) {
         series.map(([name, { values }]) => [name, values.filter(Boolean).map((rate) => rate * 5)]),
       )
     },
-    stats: async (at: number) => (await cluster.finish(cluster.services(at).statistics.topics([topic])))[0]!,
+    stats: async (at: number) => (await cluster.finish(cluster.ports(at).statistics.topics([topic])))[0]!,
     histogram: (at: number, query: Partial<HistogramQuery> = {}) =>
-      cluster.finish(cluster.services(at).statistics.histogram(topic, { ...WHOLE, ...query })),
+      cluster.finish(cluster.ports(at).statistics.histogram(topic, { ...WHOLE, ...query })),
     append: (at: number, length: number, partition = 0) =>
       cluster.finish(cluster.append(at, topic, Array.from({ length }, String), { partition })),
   }
@@ -78,7 +78,7 @@ test('the history survives the death of the leader, and its catch-up is no spike
   assert.equal((await rates(bystander, 'topic')).missingCount, 1)
   assert.deepEqual((await histogram(bystander)).missingPartitions, [0])
   assert.deepEqual(
-    [...(await cluster.finish(cluster.services(bystander).statistics.brokers())).keys()],
+    [...(await cluster.finish(cluster.ports(bystander).statistics.brokers())).keys()],
     [bystander],
   )
 })
@@ -93,7 +93,7 @@ test('figures add up over partitions and brokers, and exclude trimmed records', 
   const laterMs = cluster.broker(1).node.time.nowMs()
   await append(1, 5)
 
-  const brokers = await cluster.finish(cluster.services(2).statistics.brokers())
+  const brokers = await cluster.finish(cluster.ports(2).statistics.brokers())
   assert.deepEqual(
     [...brokers.values()].map(({ diskFreeBytes }) => diskFreeBytes),
     [2 ** 40, 2 ** 40, 2 ** 40],

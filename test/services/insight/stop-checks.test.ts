@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
+import { encodeBody, json } from '../../../src/replication/routing/call.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { turns } from '../../support/virtual-clock.ts'
 
 /** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
 async function expectCheck(cluster: TestCluster, broker: number, expected: string) {
   let found = ''
   for (let attempt = 0; attempt < 30 && found !== expected; attempt++) {
     await cluster.pass(100)
-    const check = await cluster.finish(cluster.services(1).stopChecks.check(brokerId(broker)))
+    const check = await cluster.finish(cluster.ports(1).cluster.checkStop(brokerId(broker)))
     const counts = Object.entries(check.partitionCounts).flatMap(([impact, count]) =>
       count === 0 ? [] : `${count} ${impact}`,
     )
@@ -48,7 +50,7 @@ test('a single replica and minInSync make a stop unsafe, and the check predicts 
   const other = cluster.others(owner).at(-1)!
   await expectCheck(cluster, owner, 'false, spare, none, 1 spare, 2 stops')
   await expectCheck(cluster, other, 'false, spare, none, 1 none, 1 spare, 1 stops')
-  const { examples } = await cluster.finish(cluster.services(1).stopChecks.check(brokerId(other)))
+  const { examples } = await cluster.finish(cluster.ports(1).cluster.checkStop(brokerId(other)))
   assert.deepEqual(examples, [{ topic: 'strict', partition: 0, impact: 'stops', replicaCount: 5 }])
 
   await cluster.kill(other)
@@ -76,4 +78,58 @@ test('a broker that lags behind the metadata calls no stop safe', async (t) => {
   const spec = { partitions: 3, replicationFactor: 1, config: {} }
   await cluster.finish(cluster.services(2).directory.create('unseen', spec))
   await expectCheck(cluster, 3, 'false, unknown, none, 1 no-spare')
+})
+
+test('stop checks work in both directions between this version and e0c1003c', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic('orders', {}, 3)
+  await cluster.finish(cluster.append(1, topic, ['a'], { acks: 'all' }))
+  // That version sends no scope, and takes every row for a leader's.
+  const oldReply = async (id: number) => {
+    const rows = (await cluster.broker(id).serve('led-groups', CONTROLLER_GROUP, undefined)) as unknown[][]
+    return rows.map((row) => row.slice(0, 3))
+  }
+  for (const id of cluster.ids) {
+    const led = cluster.broker(id).node.registry.led()
+    const rows = (await oldReply(id)) as [number, number[], number[]][]
+    assert.deepEqual(
+      rows.map(([group, voters, inSync]) => [group, new Set(voters), new Set(inSync)]),
+      led.map(({ group }) => [group, new Set(cluster.ids), new Set(cluster.ids)]),
+    )
+  }
+  for (const id of [2, 3]) {
+    const [{ calls }, reply] = [cluster.broker(id).node.router, encodeBody(json(), await oldReply(id))]
+    const serve = calls.serve.bind(calls)
+    const asOld: typeof serve = async (request, ...more) =>
+      request.kind === 'led-groups' ? reply : serve(request, ...more)
+    t.mock.method(calls, 'serve', asOld)
+  }
+  await expectCheck(cluster, 2, 'true, no-spare, none, 3 no-spare')
+  const states = await cluster.finish(cluster.ports(1).topics.describe(topic))
+  assert.deepEqual(
+    states.map(({ leader, inSync, highWatermark }) => [leader, inSync?.length, highWatermark]),
+    [1, 0, 0].map((records, partition) => [cluster.leaderOf(topic, partition), 3, records]),
+  )
+})
+
+test('a stop check never uses the view that a status has cached', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic()
+  const { cluster: port } = cluster.ports(1)
+  await cluster.pass(100)
+  const leader = cluster.broker(cluster.leaderOf(topic))
+  const asked = t.mock.method(leader.node.registry, 'led')
+  // No time passes, so the cache does not expire.
+  const settled = async (promise: Promise<unknown>) => {
+    const outcome = { isDone: false }
+    void promise.then(() => (outcome.isDone = true))
+    for (let step = 0; step < 100 && !outcome.isDone; step++)
+      await turns(4).then(() => cluster.clock.advance(0))
+    assert.ok(outcome.isDone)
+  }
+  await settled(port.describe())
+  await settled(port.describe())
+  assert.equal(asked.mock.callCount(), 1)
+  await settled(port.checkStop(brokerId(2)))
+  assert.equal(asked.mock.callCount(), 2)
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import { bucketsOf, edgesOf } from '../../../src/services/insight/statistics/buckets.ts'
+import { bucketsOf, edgesOf } from '../../../src/services/insight/histogram.ts'
 import { offsetsAt } from '../../../src/services/insight/time-search.ts'
 import type { OffsetMark } from '../../../src/replication/storage/log-store.ts'
 import { slot } from '../../../src/base/ids.ts'

@@ -46,7 +46,7 @@ async function restartedVoter(t: TestContext) {
 for (const [name, scene] of Object.entries({ 'a learner': learner, 'a restarted voter': restartedVoter })) {
   test(`${name} that is still copying gets positions and sizes from the leader`, async (t) => {
     const { cluster, topic, copier } = await scene(t)
-    const { log, statistics } = cluster.services(copier)
+    const [{ log }, { statistics }] = [cluster.services(copier), cluster.ports(copier)]
     assert.equal(await cluster.finish(log.resolve(topic, 0, LATEST)), COUNT)
     assert.equal(await cluster.finish(log.resolve(topic, 0, { kind: 'last', count: 5 })), COUNT - 5)
     assert.equal(await cluster.finish(log.resolve(topic, 0, { kind: 'time', timeMs: 2 ** 50 })), COUNT)
@@ -56,7 +56,7 @@ for (const [name, scene] of Object.entries({ 'a learner': learner, 'a restarted 
 
   test(`${name} that is cut off while copying does not say where the log ends`, async (t) => {
     const { cluster, topic, copier } = await scene(t)
-    const { log, statistics } = cluster.services(copier)
+    const [{ log }, { statistics }] = [cluster.services(copier), cluster.ports(copier)]
     cluster.isolate(copier)
     await cluster.pass(5_000)
     await cluster.refused(log.resolve(topic, 0, LATEST), 'no-quorum')

@@ -106,7 +106,7 @@ test('a broker that moved is known at its new address', async (t) => {
   await cluster.finish(cluster.services(2).controller.register(moved))
   for (const id of cluster.ids)
     await cluster.until(() =>
-      assert.equal(cluster.services(id).status.brokers()[0]!.publicUrl, 'http://elsewhere'),
+      assert.equal(cluster.ports(id).cluster.brokers()[0]!.publicUrl, 'http://elsewhere'),
     )
 })
 

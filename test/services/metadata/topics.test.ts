@@ -238,7 +238,7 @@ test('a broker that was away knows what the others decided when it is back', asy
 
 test('a change that this broker has not learned in time has an unknown outcome', async (t) => {
   const cluster = await TestCluster.start(t)
-  const controller = Number(cluster.services(1).status.controller())
+  const controller = Number(cluster.ports(1).cluster.controller())
   const asker = cluster.others(controller)[0]!
   const { registry } = cluster.broker(asker).node
   // The broker still receives responses, but no Paxos messages.

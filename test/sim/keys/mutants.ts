@@ -14,7 +14,7 @@ export const KEY_MUTANTS: readonly BrokersMutant[] = [
     install: wrapping(
       MetadataGroup,
       'submit',
-      (submit) => (command, timeoutMs) => submit({ ...command, by: undefined }, timeoutMs),
+      (submit) => (command) => submit({ ...command, by: undefined }),
     ),
   },
   {

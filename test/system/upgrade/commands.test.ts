@@ -47,8 +47,8 @@ test('a command of a newer version is never skipped', () => {
 test('the controller does not propose a command that it could not apply', async (t) => {
   const cluster = await TestCluster.start(t)
   const controller = cluster.brokers.map(({ control }) => control.group).find((group) => group.isController)!
-  await cluster.refused(controller.submit(withConfig({ colour: 'red' }), 1_000), 'malformed-request')
-  await cluster.refused(controller.submit(withConfig({ maxLagMs: 1 }), 1_000), 'invalid-config')
+  await cluster.refused(controller.submit(withConfig({ colour: 'red' })), 'malformed-request')
+  await cluster.refused(controller.submit(withConfig({ maxLagMs: 1 })), 'invalid-config')
   assert.equal((await cluster.topic()).id, 't1')
 })
 

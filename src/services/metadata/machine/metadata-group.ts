@@ -5,13 +5,14 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Clock, Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { FeatureLevel } from '../../../base/feature-level.ts'
-import { NO_SLOT, type BrokerId } from '../../../base/ids.ts'
+import { NO_SLOT, type BrokerId, type Replica } from '../../../base/ids.ts'
 import { changesAccess, encodeProposal, type MetadataCommand } from './commands.ts'
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 
 /** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
+export const COMMAND_TIMEOUT_MS = 5_000
 const CHECKPOINTS_LEVEL: FeatureLevel = 2
 export const WAITING_MAX = 10_000
 
@@ -43,7 +44,11 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   }
 
   get voters(): readonly BrokerId[] {
-    return this.replica.paxos.configuration.voters.map((voter) => voter.broker)
+    return this.voterReplicas.map((voter) => voter.broker)
+  }
+
+  get voterReplicas(): readonly Replica[] {
+    return this.replica.paxos.configuration.voters
   }
 
   get isController(): boolean {
@@ -53,10 +58,17 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   /** Proposes a command, which only the controller can do. */
   async submit(
     command: MetadataCommand,
-    timeoutMs: number,
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
-    const { result, slot } = await this.propose(encodeProposal(command, this.metadata.level), timeoutMs)
+    const { result, slot } = await this.propose(
+      encodeProposal(command, this.metadata.level),
+      COMMAND_TIMEOUT_MS,
+    )
     return { outcome: result.outcome, slot }
+  }
+
+  /** Replaces the voters, which only the controller can do. */
+  async reconfigure(voters: readonly Replica[]): Promise<void> {
+    await this.replica.reconfigure(voters, COMMAND_TIMEOUT_MS)
   }
 
   /** Waits until this broker has applied the metadata up to `slot`. */

@@ -8,7 +8,7 @@ import type { OperationSpec } from '../machine/commands/definition.ts'
  * Errors: 'would-lose-quorum', 'not-enough-brokers', 'invalid-parameter'.
  */
 export function checkAdmission(spec: OperationSpec, view: LiveView): void {
-  const { metadata, isAlive } = view
+  const { metadata, isVoting } = view
   if (spec.kind === 'move-replicas') return checkTarget(spec, view)
   if ('steps' in spec) {
     const missing = missingBroker(view)
@@ -17,7 +17,7 @@ export function checkAdmission(spec: OperationSpec, view: LiveView): void {
   }
   const { broker } = spec
   if (metadata.broker(broker) === undefined) return
-  if (spec.kind === 'remove-broker') checkForce(broker, spec.isForced, isAlive(broker))
+  if (spec.kind === 'remove-broker') checkForce(broker, spec.isForced, isVoting(broker))
   const isForced = spec.kind === 'remove-broker' && spec.isForced
   for (const topic of metadata.topics()) {
     for (const placement of topic.partitions) {
@@ -52,11 +52,11 @@ function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean)
 /** New replicas must copy the log, so their brokers must be alive. */
 function checkTarget(
   { topic: name, partition, target }: Extract<OperationSpec, { kind: 'move-replicas' }>,
-  { metadata, isAlive }: LiveView,
+  { metadata, isVoting }: LiveView,
 ): void {
   const current = metadata.topic(name)?.partitions[partition]?.replicas ?? []
   const dead = target.find(
-    (broker) => !current.includes(broker) && metadata.broker(broker) !== undefined && !isAlive(broker),
+    (broker) => !current.includes(broker) && metadata.broker(broker) !== undefined && !isVoting(broker),
   )
   if (dead === undefined) return
   throw new SynodError(

@@ -3,16 +3,22 @@ import type { BrokerId } from '../../../base/ids.ts'
 import { majority } from '../../../base/majority.ts'
 import type { Operation } from '../port/operation.ts'
 import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
+import type { Peers } from '../../../replication/hosting/heartbeats.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { isExplicitMove } from './operation-steps.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../machine/store-replacement.ts'
 
-/** This broker's current view of all brokers, including itself. */
+/** This broker's current view of all brokers, including itself. `Peers` defines both questions. */
 export interface BrokerHealth {
-  isAlive(broker: BrokerId): boolean
+  isVoting(broker: BrokerId): boolean
   /** A broker whose disk is nearly full receives no new replicas. */
   isFull(broker: BrokerId): boolean
+}
+
+/** What admits requests and places new partitions: a broker counts only while it runs on its registered store. */
+export function registeredHealth(peers: Peers): BrokerHealth {
+  return { isVoting: peers.isVotingAsRegistered, isFull: peers.isFull }
 }
 
 /** The metadata together with broker health. */
@@ -22,17 +28,17 @@ export interface LiveView extends BrokerHealth {
   readonly eligible: readonly BrokerId[]
 }
 
-export function liveViewOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): LiveView {
-  return { metadata, eligible: metadata.loads().map(({ id }) => id), isAlive, isFull }
+export function liveViewOf(metadata: Metadata, { isVoting, isFull }: BrokerHealth): LiveView {
+  return { metadata, eligible: metadata.loads().map(({ id }) => id), isVoting, isFull }
 }
 
 /** A partition needs a live majority to change its replicas. */
 export function missingMajority(
   topic: string,
   { partition, replicas }: PartitionPlacement,
-  { isAlive }: LiveView,
+  { isVoting }: LiveView,
 ): SynodError | undefined {
-  const alive = replicas.filter(isAlive).length
+  const alive = replicas.filter(isVoting).length
   const needed = majority(replicas.length)
   if (alive >= needed) return undefined
   return new SynodError(
@@ -52,10 +58,10 @@ export function missingMajority(
 export function missingSpareBroker(
   topic: string,
   { partition, replicas }: PartitionPlacement,
-  { eligible, isAlive, isFull }: LiveView,
+  { eligible, isVoting, isFull }: LiveView,
 ): SynodError | undefined {
   const others = eligible.filter((broker) => !replicas.includes(broker))
-  const alive = others.filter(isAlive)
+  const alive = others.filter(isVoting)
   if (others.length === 0 || alive.some((broker) => !isFull(broker))) return undefined
   if (alive.length > 0) {
     return new SynodError(
@@ -73,8 +79,8 @@ export function missingSpareBroker(
 }
 
 /** A rebalance needs all brokers, or it would plan around one that is only restarting. */
-export function missingBroker({ eligible, isAlive }: LiveView): SynodError | undefined {
-  const dead = eligible.find((broker) => !isAlive(broker))
+export function missingBroker({ eligible, isVoting }: LiveView): SynodError | undefined {
+  const dead = eligible.find((broker) => !isVoting(broker))
   if (dead === undefined) return undefined
   return new SynodError(
     'not-enough-brokers',
@@ -113,7 +119,7 @@ function topicsOf({ subject }: Operation, metadata: Metadata): Iterable<Topic> {
 
 /** A new store cannot vote until it has replaced the old one. */
 function without(broker: BrokerId, view: LiveView): LiveView {
-  return { ...view, isAlive: (id) => id !== broker && view.isAlive(id) }
+  return { ...view, isVoting: (id) => id !== broker && view.isVoting(id) }
 }
 
 /** Whether the operation has something left to do in this partition. */
@@ -143,7 +149,7 @@ function missingTarget(
 ): Pick<SynodError, 'message' | 'hint'> | undefined {
   const { partition, learners, change } = placement
   if (change === undefined) return missingSpareBroker(topic, placement, view)
-  const dead = learners.find((broker) => !view.isAlive(broker))
+  const dead = learners.find((broker) => !view.isVoting(broker))
   if (dead === undefined) return undefined
   return {
     message: `Partition ${partition} of '${topic}' goes to broker ${dead}, which is not alive.`,

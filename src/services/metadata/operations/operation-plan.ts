@@ -26,13 +26,13 @@ export interface ClusterSnapshot {
   hasMajority(placement: PartitionPlacement): boolean
 }
 
-export function snapshotOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): ClusterSnapshot {
+export function snapshotOf(metadata: Metadata, { isVoting, isFull }: BrokerHealth): ClusterSnapshot {
   return {
     topics: () => metadata.topics(),
     loads: metadata.loads(),
     failureDomainOf: (broker) => metadata.broker(broker)?.failureDomain,
-    canTake: (broker) => isAlive(broker) && !isFull(broker),
-    hasMajority: (placement) => hasMajority(placement, metadata, isAlive),
+    canTake: (broker) => isVoting(broker) && !isFull(broker),
+    hasMajority: (placement) => hasMajority(placement, metadata, isVoting),
   }
 }
 
@@ -171,15 +171,15 @@ export function controllerVoters(now: {
   /** The members that are not leaving, sorted by id. */
   readonly staying: readonly BrokerId[]
   readonly self: BrokerId
-  isAlive(broker: BrokerId): boolean
+  isVoting(broker: BrokerId): boolean
 }): readonly BrokerId[] | undefined {
-  const { voters, staying, self, isAlive } = now
+  const { voters, staying, self, isVoting } = now
   invariant(staying.length > 0, 'A cluster keeps a broker.')
   const kept = voters.filter((broker) => staying.includes(broker))
   const wanted = votersWanted(staying.length)
   if (kept.length === voters.length && kept.length >= wanted) return undefined
   const size = atMostOdd(Math.max(kept.length, wanted))
-  const spare = staying.filter((broker) => !kept.includes(broker) && isAlive(broker))
+  const spare = staying.filter((broker) => !kept.includes(broker) && isVoting(broker))
   // The controller is dropped last, because it makes the change. With too few live brokers the count may be even.
   const ranked = [...kept.toSorted((a, b) => Number(b === self) - Number(a === self) || a - b), ...spare]
   const next = ranked.slice(0, size).toSorted((a, b) => a - b)

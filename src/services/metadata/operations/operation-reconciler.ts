@@ -42,14 +42,16 @@ export class OperationReconciler {
   readonly #ticker: Ticker
   readonly #poller: PartitionPoller
   readonly #levels: LevelRaiser
+  readonly #retryNextRound: (error: unknown) => void
 
   constructor(host: ReconcilerHost) {
     this.#host = host
-    this.#ticker = new Ticker(host, IDLE_MS, () => this.#tick(), host.fatal)
-    this.#downBrokers = new DownBrokerTracker(host.replaceAfterMs)
+    this.#retryNextRound = retryNextRound(host)
+    this.#ticker = new Ticker(host.clock, IDLE_MS, () => this.#tick(), host.fatal)
+    this.#downBrokers = new DownBrokerTracker(host.config.replaceAfterMs)
     this.#replacements = new StoreReplacer(host)
     this.#poller = new PartitionPoller(host)
-    this.#levels = new LevelRaiser(host.upgrade)
+    this.#levels = new LevelRaiser(host.config.upgrade)
   }
 
   start(): void {
@@ -66,13 +68,16 @@ export class OperationReconciler {
   }
 
   get #isBusy(): boolean {
-    const { isController, metadata } = this.#host
-    return isController() && (metadata.runningOperations().length > 0 || metadata.changing().length > 0)
+    const { metadataGroup, metadata } = this.#host
+    return (
+      metadataGroup.isController &&
+      (metadata.runningOperations().length > 0 || metadata.changing().length > 0)
+    )
   }
 
   async #round(): Promise<void> {
-    const { isController, metadata } = this.#host
-    if (!isController()) {
+    const { metadataGroup, metadata } = this.#host
+    if (!metadataGroup.isController) {
       this.#downBrokers.reset()
       this.#downLearners.reset()
       this.#levels.reset()
@@ -89,63 +94,63 @@ export class OperationReconciler {
   }
 
   async #attempt(step: () => Promise<void>): Promise<void> {
-    if (this.#ticker.isStopped || !this.#host.isController()) return
-    await step().catch(retryNextRound)
+    if (this.#ticker.isStopped || !this.#host.metadataGroup.isController) return
+    await step().catch(this.#retryNextRound)
   }
 
   async #raiseLevel(): Promise<void> {
-    const { metadata, voters, isAlive, nowMs, submit, say } = this.#host
-    const voterIds = voters().map(({ broker }) => broker)
-    const level = this.#levels.due(metadata, voterIds, isAlive, nowMs())
+    const { metadata, metadataGroup, peers, clock, logger } = this.#host
+    const voterIds = metadataGroup.voterReplicas.map(({ broker }) => broker)
+    const level = this.#levels.due(metadata, voterIds, peers.isVoting, clock.nowMs())
     if (level === undefined) return
-    await submit({ kind: 'raiseLevel', level })
+    await metadataGroup.submit({ kind: 'raiseLevel', level })
     if (metadata.level === level)
-      say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
+      logger.info({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
   }
 
   /** Starts to add replicas as soon as brokers can take them. */
   async #restoreReplicas(): Promise<void> {
-    const { metadata, submit, requestId, wallMs, say } = this.#host
+    const { metadata, metadataGroup, newId, wallMs, logger } = this.#host
     const isRestoring = ({ kind }: Operation['subject']) => kind === 'restore-replicas'
     if (metadata.level < REPLICATION_FACTOR_LEVEL) return
     if (metadata.runningOperations().some(({ subject }) => isRestoring(subject))) return
     const steps = planGrowth(this.#snapshot(), Infinity).length
     if (steps === 0 || this.#wasCancelled(isRestoring, RESTORE_PAUSE_MS)) return
     const wish = { kind: 'restore-replicas', steps } as const
-    await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-    say({ partitions: steps }, 'Adding replicas to partitions that have too few.')
+    await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+    logger.info({ partitions: steps }, 'Adding replicas to partitions that have too few.')
   }
 
   /** Abandons moves to brokers that are down, so that the next plan chooses others. */
   async #abandon(): Promise<void> {
-    const { metadata, submit, isAlive, nowMs } = this.#host
+    const { metadata, metadataGroup, peers, clock } = this.#host
     const moves = plannedMoves(metadata)
-    const down = new Set(moves.flatMap(newBrokersOf).filter((id) => !isAlive(id)))
-    const gone = this.#downLearners.update([...down], nowMs())
+    const down = new Set(moves.flatMap(newBrokersOf).filter((id) => !peers.isVoting(id)))
+    const gone = this.#downLearners.update([...down], clock.nowMs())
     for (const placement of moves) {
       const { group, change } = placement
       if (change === undefined || !newBrokersOf(placement).some((broker) => gone.includes(broker))) continue
       const reverts = change.phase === 'switching' && ({ reverts: true } as const)
-      await submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
+      await metadataGroup.submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
     }
   }
 
   #advanceMoves(): Promise<void> {
-    const { metadata, submit, order, isAlive } = this.#host
+    const { metadata, metadataGroup, admin, peers } = this.#host
     return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
       const { group, configuration, change, learners } = placement
       invariant(change !== undefined, 'A moving partition has a change.')
       // The leader counts progress by broker, so it may stem from a store that the broker has lost since.
-      if (!newBrokersOf(placement).every((broker) => isAlive(broker))) return
+      if (!newBrokersOf(placement).every((broker) => peers.isVoting(broker))) return
       if (change.phase === 'switching')
-        await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
+        await admin.reconfigure(routed, votersOnRecord(placement, change.target, metadata), configuration)
       else if (learners.every((broker) => isCaughtUp(state, broker)))
-        await submit({ kind: 'switchReplicas', operation: change.operation, group })
+        await metadataGroup.submit({ kind: 'switchReplicas', operation: change.operation, group })
     })
   }
 
   async #advance(operation: Operation): Promise<void> {
-    const { metadata, submit, wallMs } = this.#host
+    const { metadata, metadataGroup, wallMs } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
     // The broker that runs an unsafe recovery sends all its commands.
@@ -153,22 +158,31 @@ export class OperationReconciler {
     if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
     if (subject.kind === 'rebalance') {
       // Without a broker that is only restarting, the rebalance would end early.
-      if (metadata.loads().every((broker) => this.#host.isAlive(broker.id)))
+      if (metadata.loads().every((broker) => this.#host.peers.isVoting(broker.id)))
         await this.#followPlan(operation, planRebalance)
       return
     }
     if (subject.kind === 'move-replicas') {
       if (metadata.partition(subject.group)?.placement.change?.operation === id) return
       const problem = `Topic '${subject.topic}' was deleted.`
-      await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
+      await metadataGroup.submit({
+        kind: 'endOperation',
+        operation: id,
+        state: 'failed',
+        problem,
+        atMs: wallMs(),
+      })
       return
     }
     if (subject.kind === 'remove-broker' && subject.isForced) await this.#cancelMovesTo(subject.broker)
     if (metadata.load(subject.broker).replicaCount === 0) {
-      const isVoter = this.#host.voters().some(({ broker }) => broker === subject.broker)
+      const isVoter = this.#host.metadataGroup.voterReplicas.some(({ broker }) => broker === subject.broker)
       if (subject.kind === 'remove-broker' && isVoter) return
-      await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
-      this.#host.say({ operation: id, kind: subject.kind, subject: subject.broker }, 'Finished an operation.')
+      await metadataGroup.submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+      this.#host.logger.info(
+        { operation: id, kind: subject.kind, subject: subject.broker },
+        'Finished an operation.',
+      )
       return
     }
     const snapshot = this.#snapshot()
@@ -176,7 +190,13 @@ export class OperationReconciler {
     await this.#begin(id, planned)
     if (planned.length > 0 || this.#isMoving(id) || !isStuck(subject, snapshot)) return
     const problem = `No other broker can hold the replicas that are left on broker ${subject.broker}.`
-    await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
+    await metadataGroup.submit({
+      kind: 'endOperation',
+      operation: id,
+      state: 'failed',
+      problem,
+      atMs: wallMs(),
+    })
   }
 
   /** Begins the next moves of a plan, and ends the operation when the plan has none left. */
@@ -184,20 +204,22 @@ export class OperationReconciler {
     { id, subject }: Operation,
     plan: (snapshot: ClusterSnapshot, countMax: number) => PlannedChange[],
   ): Promise<void> {
-    const { submit, wallMs, say } = this.#host
+    const { metadataGroup, wallMs, logger } = this.#host
     const snapshot = this.#snapshot()
     const countMax = this.#freeMoves(snapshot)
     if (countMax === 0) return
     const planned = plan(snapshot, countMax)
     if (planned.length > 0 || this.#isMoving(id)) return this.#begin(id, planned)
-    await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
-    say({ operation: id, kind: subject.kind }, 'Finished an operation.')
+    await metadataGroup.submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+    logger.info({ operation: id, kind: subject.kind }, 'Finished an operation.')
   }
 
   async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
-    const { submit } = this.#host
+    const { metadataGroup } = this.#host
     await Promise.all(
-      planned.map((change) => submit({ kind: 'changeReplicas', operation, ...change, keepsFactor: true })),
+      planned.map((change) =>
+        metadataGroup.submit({ kind: 'changeReplicas', operation, ...change, keepsFactor: true }),
+      ),
     )
   }
 
@@ -213,55 +235,56 @@ export class OperationReconciler {
 
   /** A broker that is removed by force never returns, so explicit moves to it cannot finish. */
   async #cancelMovesTo(broker: BrokerId): Promise<void> {
-    const { metadata, submit, wallMs, say } = this.#host
+    const { metadata, metadataGroup, wallMs, logger } = this.#host
     for (const operation of movesTo(broker, metadata)) {
-      await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
-      say({ operation, broker }, 'Cancelled a move because its target broker is being removed.')
+      await metadataGroup.submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
+      logger.info({ operation, broker }, 'Cancelled a move because its target broker is being removed.')
     }
   }
 
   /** Adapts the voters of the metadata group when brokers join, leave or replace their stores. */
   async #reconcileVoters(): Promise<void> {
-    const { metadata, voters, self, isAlive, orderOwn } = this.#host
+    const { metadata, metadataGroup, self, peers } = this.#host
     const leaving = metadata
       .runningOperations()
       .flatMap(({ subject }) => (subject.kind === 'remove-broker' ? [subject.broker] : []))
     const gone = new Set([...leaving, ...metadata.removedBrokers().map(({ id }) => id)])
     // A founder that has not registered yet votes as well.
-    const voterIds = voters().map(({ broker }) => broker)
+    const voterIds = metadataGroup.voterReplicas.map(({ broker }) => broker)
     const members = new Set([...voterIds, ...metadata.brokers().map(({ id }) => id)])
     const staying = [...members].filter((id) => !gone.has(id)).sort((a, b) => a - b)
     if (staying.length === 0) return
-    const next = controllerVoters({ voters: voterIds, staying, self, isAlive })
+    const next = controllerVoters({ voters: voterIds, staying, self: self.broker, isVoting: peers.isVoting })
     if (next === undefined) {
       const onPresentStores = this.#replacements.ownVoters()
-      if (onPresentStores !== undefined) await orderOwn(onPresentStores)
+      if (onPresentStores !== undefined) await metadataGroup.reconfigure(onPresentStores)
       return
     }
-    const kept = voters().filter(({ broker }) => next.includes(broker))
+    const kept = metadataGroup.voterReplicas.filter(({ broker }) => next.includes(broker))
     const added = next.filter((broker) => !voterIds.includes(broker))
-    await orderOwn([...kept, ...this.#replicasOf(added)])
+    await metadataGroup.reconfigure([...kept, ...this.#replicasOf(added)])
   }
 
   /** Starts a repair for each broker that has been down too long, and cancels it if the broker returns. */
   async #repair(): Promise<void> {
-    const { metadata, submit, isAlive, nowMs, wallMs, requestId, replaceAfterMs = 0 } = this.#host
+    const { metadata, metadataGroup, peers, clock, wallMs, newId, config } = this.#host
+    const { replaceAfterMs = 0 } = config
     const brokers = metadata.brokers().map(({ id }) => id)
     const gone = this.#downBrokers.update(
-      brokers.filter((id) => !isAlive(id)),
-      nowMs(),
+      brokers.filter((id) => !peers.isVoting(id)),
+      clock.nowMs(),
     )
     for (const { id, subject } of metadata.runningOperations()) {
-      if (subject.kind === 'repair-broker' && isAlive(subject.broker))
-        await submit({ kind: 'cancelOperation', operation: id, atMs: wallMs() })
+      if (subject.kind === 'repair-broker' && peers.isVoting(subject.broker))
+        await metadataGroup.submit({ kind: 'cancelOperation', operation: id, atMs: wallMs() })
     }
     for (const broker of gone) {
       const wish = { kind: 'repair-broker', broker } as const
       const isRepair = (other: Operation['subject']) => other.kind === wish.kind && other.broker === broker
       if (metadata.operationOn(broker) !== undefined || this.#wasCancelled(isRepair, replaceAfterMs)) continue
       if (planChanges(wish, this.#snapshot(), 1).length === 0) continue
-      await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-      this.#host.say(
+      await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+      this.#host.logger.info(
         { missing: broker },
         'A broker has been down too long. Rebuilding its replicas elsewhere.',
       )
@@ -282,7 +305,7 @@ export class OperationReconciler {
   }
 
   #snapshot(): ClusterSnapshot {
-    return snapshotOf(this.#host.metadata, this.#host)
+    return snapshotOf(this.#host.metadata, this.#host.peers)
   }
 
   #replicasOf(brokers: readonly BrokerId[]): ReplicaId[] {

@@ -21,12 +21,12 @@ type Changes = Pick<Metadata, 'changing' | 'operation'>
 export function hasMajority(
   placement: PartitionPlacement,
   metadata: Members,
-  isAlive: (broker: BrokerId) => boolean,
+  isVoting: (broker: BrokerId) => boolean,
 ): boolean {
-  const isVoting = (broker: BrokerId) =>
-    isAlive(broker) &&
+  const hasVote = (broker: BrokerId) =>
+    isVoting(broker) &&
     (storeOnRecord(placement, broker) ?? metadata.broker(broker)?.store) === metadata.presentStore(broker)
-  return placement.replicas.filter(isVoting).length >= majority(placement.replicas.length)
+  return placement.replicas.filter(hasVote).length >= majority(placement.replicas.length)
 }
 
 /** The moves that the controller has planned. Unlike explicit moves, they accept any target broker. */

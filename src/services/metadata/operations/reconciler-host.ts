@@ -1,7 +1,10 @@
-import type { BrokerId, Replica as ReplicaId } from '../../../base/ids.ts'
+import type { Logger } from '../../../base/observability/logger.ts'
+import type { Node } from '../../../replication/node.ts'
+import type { GroupAdmin } from '../../../replication/routing/group-admin.ts'
+import type { MetadataGroup } from '../machine/metadata-group.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
-import { SynodError } from '../../../base/errors.ts'
-import type { GroupState } from '../../../replication/routing/inspect.ts'
+import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import type { GroupState, Inspector } from '../../../replication/routing/inspect.ts'
 import type { RoutedGroup } from '../../../replication/routing/router.ts'
 import type { MetadataCommand } from '../machine/commands.ts'
 import type { Metadata } from '../machine/metadata.ts'
@@ -10,35 +13,38 @@ import type { BrokerHealth } from './operation-obstacles.ts'
 import { recordOf } from './operation-steps.ts'
 
 const PARTITIONS_PER_ROUND = 64
+/** The same error is logged at most this often. */
+const LOG_EVERY_MS = 60_000
 
-/** The broker as the reconciler sees it. `isAlive` is true for `self`. Calls reject with a SynodError. */
-export interface ReconcilerHost extends BrokerHealth {
-  readonly self: BrokerId
-  readonly metadata: Metadata
-  isController(): boolean
-  /** The voters of the metadata group. */
-  voters(): readonly ReplicaId[]
-  submit(command: MetadataCommand): Promise<unknown>
-  /** A group's state as its leader reports it; undefined if no leader is known. */
-  stateOf(routed: RoutedGroup): Promise<GroupState | undefined>
-  /** Asks a group's leader to replace configuration `after` with one of these voters. */
-  order(routed: RoutedGroup, voters: readonly ReplicaId[], after: number): Promise<void>
-  /** Reconfigures the metadata group. */
-  orderOwn(voters: readonly ReplicaId[]): Promise<unknown>
-  nowMs(): number
-  wallMs(): number
-  requestId(): string
-  /** The replicas of a broker that is down for this long are rebuilt elsewhere; undefined: never. */
-  readonly replaceAfterMs?: number | undefined
-  readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
-  later(run: () => void, delayMs: number): { cancel(): void }
-  say(facts: Readonly<Record<string, unknown>>, message: string): void
-  fatal(error: unknown): void
+/** The parts of the broker that the reconciler uses. Their calls reject with a SynodError. */
+export interface ReconcilerHost extends Pick<
+  Node<Metadata>,
+  'self' | 'metadata' | 'clock' | 'wallMs' | 'newId' | 'fatal'
+> {
+  readonly config: {
+    /** The replicas of a broker that is down for this long are rebuilt elsewhere; undefined: never. */
+    readonly replaceAfterMs?: number | undefined
+    readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
+  }
+  readonly logger: Pick<Logger, 'info'>
+  readonly peers: BrokerHealth
+  readonly metadataGroup: Pick<MetadataGroup, 'isController' | 'voterReplicas' | 'reconfigure'> & {
+    submit(command: MetadataCommand): Promise<unknown>
+  }
+  readonly admin: Pick<GroupAdmin, 'reconfigure'>
+  readonly inspector: Pick<Inspector, 'leaderState'>
 }
 
-/** Every step is idempotent, so the next round simply retries one that failed. */
-export function retryNextRound(error: unknown): void {
-  if (!(error instanceof SynodError)) throw error
+/** Returns a handler for the error of a step. Every step is idempotent, so the next round simply retries it. */
+export function retryNextRound({ clock, logger }: ReconcilerHost): (error: unknown) => void {
+  const loggedAtMs = new Map<ErrorCode, number>()
+  return (error) => {
+    if (!(error instanceof SynodError)) throw error
+    const { code, message: reason } = error
+    if (clock.nowMs() - (loggedAtMs.get(code) ?? -Infinity) < LOG_EVERY_MS) return
+    loggedAtMs.set(code, clock.nowMs())
+    logger.info({ code, reason }, 'A step of the controller’s work failed. The controller tries it again.')
+  }
 }
 
 type Step = (placement: PartitionPlacement, state: GroupState, routed: RoutedGroup) => Promise<void>
@@ -46,16 +52,18 @@ type Step = (placement: PartitionPlacement, state: GroupState, routed: RoutedGro
 /** Polls the leaders of a bounded number of partitions per round. A failing partition does not block the others. */
 export class PartitionPoller {
   readonly #host: ReconcilerHost
+  readonly #retryNextRound: (error: unknown) => void
   #next = 0
 
   constructor(host: ReconcilerHost) {
     this.#host = host
+    this.#retryNextRound = retryNextRound(host)
   }
 
   /** Records a partition's configuration if it is newer than the metadata's; otherwise runs `step`. */
   async poll(placements: readonly PartitionPlacement[], step: Step): Promise<void> {
     await Promise.all(
-      this.#window(placements).map((placement) => this.#pollOne(placement, step).catch(retryNextRound)),
+      this.#window(placements).map((placement) => this.#pollOne(placement, step).catch(this.#retryNextRound)),
     )
   }
 
@@ -67,13 +75,15 @@ export class PartitionPoller {
   }
 
   async #pollOne(placement: PartitionPlacement, step: Step): Promise<void> {
-    const { stateOf, submit, wallMs, isAlive } = this.#host
+    const { inspector, metadataGroup, wallMs, peers } = this.#host
     const { group, configuration } = placement
-    const replicas = assignedBrokers(placement).toSorted((a, b) => Number(isAlive(b)) - Number(isAlive(a)))
+    const replicas = assignedBrokers(placement).toSorted(
+      (a, b) => Number(peers.isVoting(b)) - Number(peers.isVoting(a)),
+    )
     const routed = { group, replicas }
-    const state = await stateOf(routed)
+    const state = await inspector.leaderState(routed)
     if (state === undefined || !state.isElected) return
-    if (state.configuration > configuration) await submit(recordOf(group, state, wallMs()))
+    if (state.configuration > configuration) await metadataGroup.submit(recordOf(group, state, wallMs()))
     else await step(placement, state, routed)
   }
 }

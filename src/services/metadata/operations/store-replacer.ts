@@ -19,46 +19,53 @@ export class StoreReplacer {
 
   /** Cancels outdated replacements, and starts one for each broker with a pending store. */
   async begin(): Promise<void> {
-    const { metadata, submit, requestId, wallMs, say } = this.#host
+    const { metadata, metadataGroup, newId, wallMs, logger } = this.#host
     for (const operation of metadata.runningOperations().filter(isReplacement)) {
       const { broker, store } = operation.subject
       if (metadata.broker(broker)?.pendingStore !== store)
-        await submit({ kind: 'cancelOperation', operation: operation.id, atMs: wallMs() })
+        await metadataGroup.submit({ kind: 'cancelOperation', operation: operation.id, atMs: wallMs() })
     }
     for (const { id, pendingStore } of metadata.brokers()) {
       if (pendingStore === undefined || metadata.operationOn(id) !== undefined) continue
       const wish = { kind: 'replace-store', broker: id, store: storeId(pendingStore) } as const
-      await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-      say({ broker: id, store: pendingStore }, 'Replacing the lost store of a broker.')
+      await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+      logger.info({ broker: id, store: pendingStore }, 'Replacing the lost store of a broker.')
     }
   }
 
   async advance(operation: ReplaceOperation): Promise<void> {
-    const { metadata, voters, submit, order, isAlive, wallMs, say } = this.#host
+    const { metadata, metadataGroup, admin, peers, wallMs, logger } = this.#host
     const { broker, store } = operation.subject
     const member = metadata.broker(broker)
     if (member === undefined) return
     const left = [...onOtherStores(metadata.topics(), member, store)]
     const settled = left.filter(({ change }) => change === undefined)
     await this.#poller.poll(settled, async (placement, state, routed) => {
-      if (!isAlive(broker) || !isCaughtUp(state, broker)) return
+      if (!peers.isVoting(broker) || !isCaughtUp(state, broker)) return
       const recorded = votersOnRecord(placement, placement.replicas, metadata)
       const next = recorded.map((voter) => (voter.broker === broker ? { broker, store } : voter))
-      await order(routed, next, placement.configuration)
+      await admin.reconfigure(routed, next, placement.configuration)
     })
-    const isOtherVoting = voters().some((voter) => voter.broker === broker && voter.store !== store)
+    const isOtherVoting = metadataGroup.voterReplicas.some(
+      (voter) => voter.broker === broker && voter.store !== store,
+    )
     if (left.length > 0 || isOtherVoting) return
-    await submit({ kind: 'endOperation', operation: operation.id, state: 'done', atMs: wallMs() })
-    say({ broker, store }, 'Replaced the lost store of a broker. It votes in all its groups again.')
+    await metadataGroup.submit({
+      kind: 'endOperation',
+      operation: operation.id,
+      state: 'done',
+      atMs: wallMs(),
+    })
+    logger.info({ broker, store }, 'Replaced the lost store of a broker. It votes in all its groups again.')
   }
 
   /** The voters of the metadata group with the stores that they are seen to run on; undefined if none has changed. */
   ownVoters(): readonly ReplicaId[] | undefined {
-    const { metadata, voters, isAlive } = this.#host
-    const present = voters()
+    const { metadata, metadataGroup, peers } = this.#host
+    const present = metadataGroup.voterReplicas
     const next = present.map(({ broker, store }) => ({
       broker,
-      store: isAlive(broker) ? (metadata.presentStore(broker) ?? store) : store,
+      store: peers.isVoting(broker) ? (metadata.presentStore(broker) ?? store) : store,
     }))
     return next.every(({ store }, place) => store === present[place]?.store) ? undefined : next
   }

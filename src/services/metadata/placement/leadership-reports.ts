@@ -1,49 +1,41 @@
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import { json, type Call } from '../../../replication/routing/call.ts'
-import type { Clock } from '../../../base/time/clock.ts'
-import { CONTROLLER_GROUP, type BrokerId } from '../../../base/ids.ts'
-import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
-import type { Registry } from '../../../replication/hosting/registry.ts'
-import type { Router } from '../../../replication/routing/router.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { Node } from '../../../replication/node.ts'
 import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
-import type { Metadata } from '../machine/metadata.ts'
 
 /** Limits the size of a report. The controller moves at most ten leaders per second anyway. */
 const TRANSFERABLE_MAX = 20
+const TIMEOUT_MS = 2_000
 
-interface Parts {
-  readonly router: Router
-  readonly registry: Registry
-  readonly heartbeats: Heartbeats
-  readonly metadata: Metadata
-  readonly clock: Clock
-}
-
-/** Reports which partitions a broker leads. A report has a few hundred bytes, however many partitions there are. */
-export class Leaderships {
-  readonly #parts: Parts
+/**
+ * Tells the balancer which partitions each broker leads. The balancer asks even in an idle cluster, so a report has a few
+ * hundred bytes, however many partitions there are.
+ */
+export class LeadershipReports {
+  readonly #node: Node
   readonly #startedMs: number
   readonly #call: Call<undefined, LeadershipReport>
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#startedMs = parts.clock.nowMs()
-    this.#call = parts.router.calls.define({
+  constructor(node: Node) {
+    this.#node = node
+    this.#startedMs = node.clock.nowMs()
+    this.#call = node.router.calls.define({
       name: 'leaderships',
       request: json(),
       reply: json(),
       effect: () => 'read-only',
-      run: () => this.report(),
+      run: () => this.#report(),
     })
   }
 
-  /** Asks a broker for its report. Rejects if it does not respond in time. */
-  of(broker: BrokerId, timeoutMs: number): Promise<LeadershipReport> {
-    return this.#parts.router.calls.at(broker, this.#call, undefined, { group: CONTROLLER_GROUP, timeoutMs })
+  /** The reports of those brokers that respond in time. */
+  of(brokers: readonly BrokerId[]): Promise<Map<BrokerId, LeadershipReport>> {
+    return this.#node.router.calls.askAll(brokers, this.#call, undefined, { timeoutMs: TIMEOUT_MS })
   }
 
-  report(): LeadershipReport {
-    const { registry, heartbeats, clock } = this.#parts
+  #report(): LeadershipReport {
+    const { registry, heartbeats, clock } = this.#node
     const transferable: NonPreferredLeader[] = []
     let ledCount = 0
     for (const { replica } of registry.partitions()) {
@@ -63,7 +55,7 @@ export class Leaderships {
 
   /** The preferred leader, if that is another broker and it could take over now. */
   #waitingLeader(replica: AnyReplica): BrokerId | undefined {
-    const { router, metadata, heartbeats, clock } = this.#parts
+    const { router, metadata, heartbeats, clock } = this.#node
     const preferred = metadata.partition(replica.group)?.placement.replicas[0]
     if (preferred === undefined || preferred === router.calls.self) return undefined
     if (!heartbeats.mayLead(preferred)) return undefined

@@ -136,7 +136,7 @@ test('the list of groups omits a shard without a majority, and says so', async (
 
 test('a coordinator with stale metadata keeps the groups of a topic that it does not know', async (t) => {
   const { cluster, shard, coordinator, groups } = await groupScene(t, { config: { groupShards: 1 } })
-  const controller = cluster.services(1).status.controller()!
+  const controller = cluster.ports(1).cluster.controller()!
   const stale = cluster.others(controller, coordinator())[0]!
   cluster.network.loses = (_from, to, group) => group === CONTROLLER_GROUP && to === stale
   const spec = { partitions: 1, replicationFactor: undefined, config: {} }

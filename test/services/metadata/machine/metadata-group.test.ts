@@ -12,9 +12,9 @@ test('only the leader of the metadata group accepts commands', async (t) => {
   }
   const command = { kind: 'formCluster' as const, clusterId: 'another' }
   const follower = groups.find((group) => !group.isController)!
-  await cluster.refused(follower.submit(command, 1_000), 'no-leader')
+  await cluster.refused(follower.submit(command), 'no-leader')
   const leader = groups.find((group) => group.isController)!
-  const { outcome, slot } = await cluster.finish(leader.submit(command, 1_000))
+  const { outcome, slot } = await cluster.finish(leader.submit(command))
   assert.equal(outcome.kind, 'ignored')
   for (const group of groups) {
     await cluster.finish(group.reached(slot, 3_000))

@@ -22,7 +22,7 @@ function changing(
     whyWaiting(
       metadata.operation(operation)!,
       liveViewOf(metadata, {
-        isAlive: (broker) => !dead.includes(broker),
+        isVoting: (broker) => !dead.includes(broker),
         isFull: (broker) => full.includes(broker),
       }),
     )

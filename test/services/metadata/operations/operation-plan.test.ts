@@ -91,7 +91,7 @@ function voters(now: {
     voters: ids(...now.voters),
     staying: ids(...now.staying),
     self: brokerId(now.self ?? now.voters[0]!),
-    isAlive: (broker: BrokerId) => !(now.dead ?? []).includes(broker),
+    isVoting: (broker: BrokerId) => !(now.dead ?? []).includes(broker),
   })
 }
 

@@ -31,6 +31,7 @@ class FakeCluster {
   readonly groups = new Map<GroupId, Group>()
   readonly dead = new Set<number>()
   readonly full = new Set<number>()
+  readonly logged: object[] = []
   readonly failures: unknown[] = []
   controllerVoters: readonly Replica[] = []
   controllers: readonly string[] = ['one']
@@ -62,30 +63,31 @@ class FakeCluster {
 
   /** Starts a reconciler that is active while `name` is a controller. */
   rounds(name: string): OperationReconciler {
+    const [isController, voters] = [() => this.controllers.includes(name), () => this.controllerVoters]
     const rounds = new OperationReconciler({
-      self: brokerId(1),
+      self: replicaOf(brokerId(1)),
       metadata: this.metadata,
-      isController: () => this.controllers.includes(name),
-      voters: () => this.controllerVoters,
-      submit: async (command) => {
-        await Promise.resolve()
-        this.run(command)
+      metadataGroup: {
+        get isController() {
+          return isController()
+        },
+        get voterReplicas() {
+          return voters()
+        },
+        submit: async (command) => {
+          await Promise.resolve()
+          this.run(command)
+        },
+        reconfigure: async (next) => void (this.controllerVoters = next),
       },
-      stateOf: ({ group }) => Promise.resolve(this.#state(group)),
-      order: ({ group }, voters, after) => this.#order(group, voters, after),
-      orderOwn: (voters) => {
-        this.controllerVoters = voters
-        return Promise.resolve()
-      },
-      isAlive: (broker) => !this.dead.has(broker),
-      isFull: (broker) => this.full.has(broker),
-      nowMs: () => this.clock.nowMs(),
+      inspector: { leaderState: async ({ group }) => this.#state(group) },
+      admin: { reconfigure: ({ group }, next, after) => this.reconfigure(group, next, after) },
+      peers: { isVoting: (broker) => !this.dead.has(broker), isFull: (broker) => this.full.has(broker) },
+      clock: this.clock,
       wallMs: () => this.clock.nowMs(),
-      requestId: () => `own${++this.#requests}`,
-      replaceAfterMs: this.replaceAfterMs,
-      upgrade: { hold: true, delayMs: 0 },
-      later: (run, delayMs) => this.clock.later(run, delayMs),
-      say: () => {},
+      newId: () => `own${++this.#requests}`,
+      config: { replaceAfterMs: this.replaceAfterMs, upgrade: { hold: true, delayMs: 0 } },
+      logger: { info: (facts) => void this.logged.push(facts) },
       fatal: (error) => this.failures.push(error),
     })
     rounds.start()
@@ -133,7 +135,7 @@ class FakeCluster {
     return { ...about, configuration, voters, replicas } as unknown as GroupState
   }
 
-  async #order(group: GroupId, voters: readonly Replica[], after: number): Promise<void> {
+  async reconfigure(group: GroupId, voters: readonly Replica[], after: number): Promise<void> {
     await Promise.resolve()
     const state = this.groups.get(group)!
     if (state.configuration !== after) throw new SynodError('etag-mismatch', 'Another one is in force.')
@@ -476,4 +478,15 @@ test('a replacement also covers partitions that are created while it runs', () =
   cluster.run(record(cluster.metadata.topic('b')!.partitions[0]!.group))
   assert.equal(cluster.run(end).outcome.kind, 'done')
   assert.equal(cluster.metadata.broker(brokerId(3))!.store, FRESH)
+})
+
+test('a step that keeps failing is logged once a minute', async (t) => {
+  const cluster = new FakeCluster(4, [[1, 2, 3]])
+  const refused = new SynodError('no-quorum', 'Too few replicas respond.')
+  t.mock.method(cluster, 'reconfigure', () => Promise.reject(refused))
+  cluster.start({ kind: 'drain-broker', broker: brokerId(3) })
+  cluster.rounds('one')
+  await cluster.pass(70_000)
+  const line = { code: refused.code, reason: refused.message }
+  assert.deepEqual(cluster.logged, [line, line])
 })

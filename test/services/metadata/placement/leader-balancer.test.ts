@@ -4,9 +4,9 @@ import {
   LeaderBalancer,
   type BalanceOptions,
 } from '../../../../src/services/metadata/placement/leader-balancer.ts'
-import { SETTLED_AFTER_MS } from '../../../../src/services/metadata/placement/leader-moves.ts'
+import { SETTLED_AFTER_MS, type Move } from '../../../../src/services/metadata/placement/leader-moves.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
-import { brokerId, groupId, type GroupId } from '../../../../src/base/ids.ts'
+import { brokerId, groupId, type BrokerId, type GroupId } from '../../../../src/base/ids.ts'
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { TestCluster } from '../../../support/cluster.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
@@ -47,7 +47,7 @@ test('a broker that returned leads its partitions again after a minute, and no r
 test('another controller goes on where one died', async (t) => {
   const cluster = await TestCluster.start(t, { ...ON, size: 5 })
   const topic = await cluster.topic('orders', {}, 10)
-  const controller = cluster.services(1).status.controller()!
+  const controller = cluster.ports(1).cluster.controller()!
   const away = cluster.others(controller)[0]!
   await restart(cluster, away)
   await cluster.kill(controller)
@@ -75,33 +75,33 @@ async function balance(
   {
     transferable,
     move,
-  }: { readonly transferable: () => readonly GroupId[]; readonly move: BalanceOptions['move'] },
+  }: { readonly transferable: () => readonly GroupId[]; readonly move: (move: Move) => Promise<void> },
   clock = new VirtualClock(),
 ): Promise<void> {
   const [giver, taker] = [brokerId(1), brokerId(2)]
   const fatal: unknown[] = []
+  const reportOf = (broker: BrokerId) => {
+    const left = transferable()
+    const isGiver = broker === giver
+    return {
+      upMs: SETTLED_AFTER_MS + 1,
+      isUnfit: false,
+      ledCount: isGiver ? left.length : shareCount - left.length,
+      transferable: isGiver ? left.slice(0, 20).map((group) => ({ group, to: taker })) : [],
+    }
+  }
+  const metadata = {
+    brokers: () => [{ id: giver }, { id: taker }],
+    load: (id: BrokerId) => ({ leaderCount: id === giver ? 0 : shareCount }),
+  } as unknown as BalanceOptions['metadata']
   const rounds = new LeaderBalancer({
-    isController: () => true,
-    brokers: () => [giver, taker],
-    shares: () =>
-      new Map([
-        [giver, 0],
-        [taker, shareCount],
-      ]),
-    ask: (broker) => {
-      const left = transferable()
-      const isGiver = broker === giver
-      return Promise.resolve({
-        upMs: SETTLED_AFTER_MS + 1,
-        isUnfit: false,
-        ledCount: isGiver ? left.length : shareCount - left.length,
-        transferable: isGiver ? left.slice(0, 20).map((group) => ({ group, to: taker })) : [],
-      })
-    },
-    move,
-    nowMs: () => clock.nowMs(),
-    later: (run, delayMs) => clock.later(run, delayMs),
-    say: () => undefined,
+    metadata,
+    metadataGroup: { isController: true },
+    peers: { isVoting: () => true },
+    leaderships: { of: async (brokers) => new Map(brokers.map((broker) => [broker, reportOf(broker)])) },
+    admin: { moveLeaderFrom: (from, group, to) => move({ from, group, to }) },
+    clock,
+    logger: { info: () => {} },
     fatal: (error) => fatal.push(error),
   })
   rounds.start()
