@@ -7,13 +7,19 @@ export interface Html {
 
 type Content = string | number | Html
 
+const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
+
+/** `npm start` waits for all pages, and each template runs thousands of times. */
+const unindented = new WeakMap<TemplateStringsArray, string[]>()
+
 /** A template tag that escapes every value that is not already `Html`. False and undefined leave nothing. */
 export function html(
   parts: TemplateStringsArray,
   ...values: readonly (Content | readonly Html[] | false | undefined)[]
 ): Html {
-  const [first = '', ...others] = parts.map((part) => part.replaceAll(/\n */g, '\n'))
-  return { html: others.reduce((text, part, index) => text + htmlOf(values[index]) + part, first) }
+  const texts = unindented.get(parts) ?? parts.map((part) => part.replaceAll(/\n */g, '\n'))
+  unindented.set(parts, texts)
+  return { html: texts.reduce((text, part, index) => text + htmlOf(values[index - 1]) + part) }
 }
 
 function htmlOf(value: Content | readonly Html[] | false | undefined): string {
@@ -24,11 +30,7 @@ function htmlOf(value: Content | readonly Html[] | false | undefined): string {
 }
 
 function escaped(text: string): string {
-  return text
-    .replaceAll('&', '&amp;')
-    .replaceAll('<', '&lt;')
-    .replaceAll('>', '&gt;')
-    .replaceAll('"', '&quot;')
+  return text.replace(/[&<>"]/g, (character) => ENTITIES[character]!)
 }
 
 /** Renders text with `code` spans. */
