@@ -1,63 +1,47 @@
 #!/bin/sh
-# Generates the clients' typed APIs from openapi/openapi.yaml, by default for all languages:
-# clients/generate.sh [--check] [typescript|python|go|java …]
-# --check changes nothing, and fails if the committed code is out of date.
-#
-# Each clients/LANGUAGE/generate.sh writes its code to a given folder; with `--into`, it prints where that code belongs.
-# It exits with 69 if a required tool is missing. That is an error only if the language was requested.
+# Generates the typed APIs that are checked in from openapi/openapi.yaml: clients/generate.sh [--check] [typescript] [go]
+# --check changes nothing, and fails if a file is out of date. Python and Java generate theirs when their package is built.
 set -eu
-clients=$(cd "$(dirname "$0")" && pwd)
-root=$(dirname "$clients")
-missing=69
+cd "$(dirname "$0")"
+document=$PWD/../openapi/openapi.yaml
 
 is_check=false
 if [ "${1-}" = --check ]; then
   is_check=true
   shift
 fi
-is_named=true
-if [ $# -eq 0 ]; then
-  is_named=false
-  set -- typescript python go java
-fi
+[ $# -gt 0 ] || set -- typescript go
 
-fresh=$(mktemp -d)
-trap 'rm -rf "$fresh"' EXIT
-# The clients add credentials themselves. With `security`, the Python generator would demand them even where they are optional.
-document="$fresh/openapi.yaml"
-awk '/^(      )?security:/ { inside = 1; next } inside && /^ +- / { next } { inside = 0; print }' \
-  "$root/openapi/openapi.yaml" >"$document"
-failed=false
+fresh=$(mktemp)
+trap 'rm "$fresh"' EXIT
+status=0
 for language in "$@"; do
-  script="$clients/$language/generate.sh"
-  if [ ! -f "$script" ]; then
-    if $is_named; then
-      echo "There is no clients/$language/generate.sh." >&2
-      exit 2
-    fi
-    continue
-  fi
-  target="$clients/$language/$(sh "$script" --into)"
-  made="$fresh/$language"
-  mkdir -p "$made"
-  status=0
-  sh "$script" "$made" "$document" || status=$?
-  if [ "$status" -eq "$missing" ] && ! $is_named; then
-    echo "clients/$language is left out."
-  elif [ "$status" -ne 0 ]; then
-    exit "$status"
+  case "$language" in
+  typescript)
+    file=typescript/src/generated/schema.ts
+    generator=typescript/node_modules/.bin/openapi-typescript
+    [ -x "$generator" ] || npm ci --silent --prefix typescript
+    "$generator" "$document" --default-non-nullable=false >"$fresh"
+    ;;
+  go)
+    file=go/generated/synod.go
+    sh toolchain.sh go
+    # The version pins the generator and, by its go.mod, all that it is built from.
+    go run -C go github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config tools/generator.yaml "$document" >"$fresh"
+    ;;
+  *)
+    echo 'Usage: clients/generate.sh [--check] [typescript] [go]' >&2
+    exit 2
+    ;;
+  esac
+  if cmp -s "$fresh" "$file"; then
+    echo "clients/$file is up to date."
   elif $is_check; then
-    if diff -r -x __pycache__ "$made" "$target" >&2; then
-      echo "clients/$language is what openapi/openapi.yaml says."
-    else
-      echo "clients/$language is not what openapi/openapi.yaml says: run clients/generate.sh $language" >&2
-      failed=true
-    fi
+    echo "clients/$file differs from openapi/openapi.yaml. Run clients/generate.sh $language." >&2
+    status=1
   else
-    rm -rf "$target"
-    mkdir -p "$(dirname "$target")"
-    cp -R "$made" "$target"
-    echo "clients/$language is made."
+    cat "$fresh" >"$file"
+    echo "Wrote clients/$file."
   fi
 done
-! $failed
+exit $status

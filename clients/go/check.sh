@@ -1,12 +1,13 @@
 #!/bin/sh
-# Formatting, vet and the tests that need no brokers.
+# Checks the generated code and the formatting, and runs vet and the tests that need no brokers.
 set -eu
 cd "$(dirname "$0")"
-sh tools/go.sh
-unformatted=$(gofmt -l ./*.go conformance internal)
+../generate.sh --check go
+unformatted=$(gofmt -l ./*.go conformance internal ../../examples/go)
 if [ -n "$unformatted" ]; then
   echo "gofmt would change: $unformatted" >&2
   exit 1
 fi
 go vet ./...
+go vet -C ../../examples/go ./...
 go test ./...

@@ -66,6 +66,41 @@
   <build>
     <plugins>
       <plugin>
+        <!-- Generates dev.synod.client.generated. After a change of these settings, run `mvn clean`. -->
+        <groupId>org.openapitools</groupId>
+        <artifactId>openapi-generator-maven-plugin</artifactId>
+        <version>7.25.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+            <configuration>
+              <inputSpec>${project.basedir}/../../openapi/openapi.yaml</inputSpec>
+              <skipIfSpecIsUnchanged>true</skipIfSpecIsUnchanged>
+              <cleanupOutput>true</cleanupOutput>
+              <generatorName>java</generatorName>
+              <library>okhttp-gson</library>
+              <invokerPackage>dev.synod.client.generated</invokerPackage>
+              <apiPackage>dev.synod.client.generated.api</apiPackage>
+              <modelPackage>dev.synod.client.generated.model</modelPackage>
+              <typeMappings>file=byte[]</typeMappings>
+              <generateApiDocumentation>false</generateApiDocumentation>
+              <generateApiTests>false</generateApiTests>
+              <generateModelDocumentation>false</generateModelDocumentation>
+              <generateModelTests>false</generateModelTests>
+              <configOptions>
+                <hideGenerationTimestamp>true</hideGenerationTimestamp>
+                <openApiNullable>false</openApiNullable>
+                <disableHtmlEscaping>true</disableHtmlEscaping>
+                <disallowAdditionalPropertiesIfNotPresent>false</disallowAdditionalPropertiesIfNotPresent>
+                <enumUnknownDefaultCase>true</enumUnknownDefaultCase>
+              </configOptions>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <version>3.6.0</version>

@@ -2,11 +2,7 @@
 # Runs the linter, formatter, type checker and unit tests on the hand-written code.
 set -eu
 cd "$(dirname "$0")"
-venv=$(sh tools/venv.sh check tools/check.txt) || {
-  status=$?
-  echo "$venv" >&2
-  exit "$status"
-}
+venv=$(sh tools/venv.sh check tools/check.txt)
 "$venv/bin/ruff" check .
 "$venv/bin/ruff" format --check .
 "$venv/bin/mypy"

@@ -14,7 +14,7 @@ const PYTHON = resolve('clients/python/.cache/conformance/bin/python')
 const PATIENCE = { timeoutMs: 60_000 }
 
 function startPython(t: TestContext, cwd: string, args: readonly string[]) {
-  const child = spawn(PYTHON, ['-Bu', ...args], { cwd, env: { PYTHONPATH: resolve('clients/python/src') } })
+  const child = spawn(PYTHON, ['-Bu', ...args], { cwd })
   t.after(() => child.kill('SIGKILL'))
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => (output += data.toString()))

@@ -1049,6 +1049,138 @@ func (e UnparkAll) Valid() bool {
 	}
 }
 
+// Defines values for AcksQuery.
+const (
+	AcksQueryAll      AcksQuery = "all"
+	AcksQueryMajority AcksQuery = "majority"
+)
+
+// Valid indicates whether the value is a known member of the AcksQuery enum.
+func (e AcksQuery) Valid() bool {
+	switch e {
+	case AcksQueryAll:
+		return true
+	case AcksQueryMajority:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ConsistencyQuery.
+const (
+	ConsistencyQueryLeader       ConsistencyQuery = "leader"
+	ConsistencyQueryLinearizable ConsistencyQuery = "linearizable"
+	ConsistencyQueryLocal        ConsistencyQuery = "local"
+)
+
+// Valid indicates whether the value is a known member of the ConsistencyQuery enum.
+func (e ConsistencyQuery) Valid() bool {
+	switch e {
+	case ConsistencyQueryLeader:
+		return true
+	case ConsistencyQueryLinearizable:
+		return true
+	case ConsistencyQueryLocal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for LinearizableQuery.
+const (
+	LinearizableQueryFalse LinearizableQuery = "false"
+	LinearizableQueryTrue  LinearizableQuery = "true"
+)
+
+// Valid indicates whether the value is a known member of the LinearizableQuery enum.
+func (e LinearizableQuery) Valid() bool {
+	switch e {
+	case LinearizableQueryFalse:
+		return true
+	case LinearizableQueryTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ModeQuery.
+const (
+	ModeQueryOrdered ModeQuery = "ordered"
+	ModeQueryQueue   ModeQuery = "queue"
+)
+
+// Valid indicates whether the value is a known member of the ModeQuery enum.
+func (e ModeQuery) Valid() bool {
+	switch e {
+	case ModeQueryOrdered:
+		return true
+	case ModeQueryQueue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RedirectQuery.
+const (
+	RedirectQueryFalse RedirectQuery = "false"
+	RedirectQueryTrue  RedirectQuery = "true"
+)
+
+// Valid indicates whether the value is a known member of the RedirectQuery enum.
+func (e RedirectQuery) Valid() bool {
+	switch e {
+	case RedirectQueryFalse:
+		return true
+	case RedirectQueryTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for SortQuery.
+const (
+	SortQueryName  SortQuery = "name"
+	SortQueryState SortQuery = "state"
+)
+
+// Valid indicates whether the value is a known member of the SortQuery enum.
+func (e SortQuery) Valid() bool {
+	switch e {
+	case SortQueryName:
+		return true
+	case SortQueryState:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for StateQuery.
+const (
+	StateQueryLeased  StateQuery = "leased"
+	StateQueryParked  StateQuery = "parked"
+	StateQueryWaiting StateQuery = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the StateQuery enum.
+func (e StateQuery) Valid() bool {
+	switch e {
+	case StateQueryLeased:
+		return true
+	case StateQueryParked:
+		return true
+	case StateQueryWaiting:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RemoveBrokerParamsForce.
 const (
 	RemoveBrokerParamsForceFalse RemoveBrokerParamsForce = "false"
@@ -3860,6 +3992,123 @@ type Unparked struct {
 	Replayed int64 `json:"replayed"`
 }
 
+// AcksQuery `all` waits for every in-sync replica, in addition to a majority.
+type AcksQuery string
+
+// BrokerPath The id of a broker.
+type BrokerPath = string
+
+// ConsistencyQuery How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+type ConsistencyQuery string
+
+// CreateQuery With `false`, a missing group is an error, and is not created.
+type CreateQuery = bool
+
+// DelayQuery The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
+type DelayQuery = string
+
+// DoneQuery An earlier delivery whose remaining records were processed. May be empty.
+type DoneQuery = string
+
+// ExpectedOffsetHeader Append only if the first record gets this offset.
+type ExpectedOffsetHeader = int64
+
+// FailedQuery An earlier delivery whose remaining records failed. May be empty.
+type FailedQuery = string
+
+// FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+type FromQuery = string
+
+// GroupPath The name of a consumer group.
+type GroupPath = string
+
+// IdempotencyKeyHeader Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
+type IdempotencyKeyHeader = string
+
+// IfMatchHeader Apply the request only if the group still has this ETag.
+type IfMatchHeader = string
+
+// IfNoneMatchHeader The ETag of a cached response.
+type IfNoneMatchHeader = string
+
+// IssuerPath Your name for the issuer.
+type IssuerPath = string
+
+// KeyPath The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+type KeyPath = string
+
+// LimitQuery The maximum number of items.
+type LimitQuery = int64
+
+// LinearizableQuery `true` checks with a majority first, so the result is at least as recent as every earlier response.
+type LinearizableQuery string
+
+// MaxBytesQuery The maximum size of the records. The first record is returned even if it is larger.
+type MaxBytesQuery = int64
+
+// MemberQuery The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+type MemberQuery = string
+
+// ModeQuery The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+type ModeQuery string
+
+// OperationPath The id of an operation.
+type OperationPath = string
+
+// PageTokenQuery The `nextPageToken` of the previous page.
+type PageTokenQuery = string
+
+// ParkQuery Another attempt cannot help: park the record at once.
+type ParkQuery = bool
+
+// PartitionPath The partition number, starting at 0.
+type PartitionPath = int32
+
+// PartitionQuery Read only this partition.
+type PartitionQuery = int64
+
+// PrefixQuery List only names with this prefix.
+type PrefixQuery = string
+
+// ProducerEpochHeader A higher epoch fences producers with the same id and a lower epoch.
+type ProducerEpochHeader = int64
+
+// ProducerGapsHeader Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+type ProducerGapsHeader = bool
+
+// ProducerIdHeader Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+type ProducerIdHeader = string
+
+// ProducerSeqHeader The sequence number of the first record. It starts at 0 in each partition.
+type ProducerSeqHeader = int64
+
+// ReadAfterHeader A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+type ReadAfterHeader = string
+
+// ReasonQuery Shown to operators. The broker keeps the first 200 bytes.
+type ReasonQuery = string
+
+// RedirectQuery `true` returns 307 if one other broker leads all partitions of the request.
+type RedirectQuery string
+
+// ReleasedQuery An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+type ReleasedQuery = string
+
+// SortQuery `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
+type SortQuery string
+
+// StateQuery `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+type StateQuery string
+
+// TicketQuery From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+type TicketQuery = string
+
+// TopicPath The name of a topic.
+type TopicPath = string
+
+// WaitQuery How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
+type WaitQuery = string
+
 // RemoveBrokerParams defines parameters for RemoveBroker.
 type RemoveBrokerParams struct {
 	// Force Confirms that the broker is permanently lost.
@@ -3875,7 +4124,7 @@ type FollowClusterParams struct {
 	After *string `form:"after,omitempty" json:"after,omitempty"`
 
 	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-	Ticket *string `form:"ticket,omitempty" json:"ticket,omitempty"`
+	Ticket *TicketQuery `form:"ticket,omitempty" json:"ticket,omitempty"`
 
 	// LastEventId The last id received. Overrides `after`.
 	LastEventId *string `json:"last-event-id,omitempty"`
@@ -3884,13 +4133,13 @@ type FollowClusterParams struct {
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
 	// Prefix List only names with this prefix.
-	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+	Prefix *PrefixQuery `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
 	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
 	Sort *ListGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
@@ -3914,10 +4163,10 @@ type PutIssuerParams struct {
 // ListKeysParams defines parameters for ListKeys.
 type ListKeysParams struct {
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
 // RevokeKeyParams defines parameters for RevokeKey.
@@ -3956,13 +4205,13 @@ type GetRatesParamsBy string
 // ListTopicsParams defines parameters for ListTopics.
 type ListTopicsParams struct {
 	// Prefix List only names with this prefix.
-	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+	Prefix *PrefixQuery `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
 	// Search List only names that contain this text, in any case.
 	Search *string `form:"search,omitempty" json:"search,omitempty"`
@@ -4010,22 +4259,22 @@ type ProduceBatchParams struct {
 	Redirect *ProduceBatchParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
 	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
-	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
 
 	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-	ProducerId *string `json:"producer-id,omitempty"`
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
 
 	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
-	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
 
 	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
-	ProducerSeq *int64 `json:"producer-seq,omitempty"`
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
 
 	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-	ProducerGaps *bool `json:"producer-gaps,omitempty"`
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
 
 	// ExpectedOffset Append only if the first record gets this offset.
-	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
 }
 
 // ProduceBatchParamsAcks defines parameters for ProduceBatch.
@@ -4037,10 +4286,10 @@ type ProduceBatchParamsRedirect string
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
-	From *string `form:"from,omitempty" json:"from,omitempty"`
+	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Partition Read only this partition.
-	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *FollowEventsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -4049,13 +4298,13 @@ type FollowEventsParams struct {
 	Redirect *FollowEventsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
 	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-	Ticket *string `form:"ticket,omitempty" json:"ticket,omitempty"`
+	Ticket *TicketQuery `form:"ticket,omitempty" json:"ticket,omitempty"`
 
 	// LastEventIdQuery Last-Event-ID for EventSource polyfills. The header takes precedence.
 	LastEventIdQuery *string `form:"lastEventId,omitempty" json:"lastEventId,omitempty"`
 
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *string `json:"read-after,omitempty"`
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// LastEventId The id of the last event received. Overrides `from`.
 	LastEventId *string `json:"last-event-id,omitempty"`
@@ -4070,13 +4319,13 @@ type FollowEventsParamsRedirect string
 // ListTopicGroupsParams defines parameters for ListTopicGroups.
 type ListTopicGroupsParams struct {
 	// Prefix List only names with this prefix.
-	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+	Prefix *PrefixQuery `form:"prefix,omitempty" json:"prefix,omitempty"`
 
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
 	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
 	Sort *ListTopicGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
@@ -4088,13 +4337,13 @@ type ListTopicGroupsParamsSort string
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
-	IfMatch *string `json:"if-match,omitempty"`
+	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
 }
 
 // AlterGroupParams defines parameters for AlterGroup.
 type AlterGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
-	IfMatch *string `json:"if-match,omitempty"`
+	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
 }
 
 // ListGroupErrorsParams defines parameters for ListGroupErrors.
@@ -4109,22 +4358,22 @@ type ListGroupErrorsParamsState string
 // FetchRecordsParams defines parameters for FetchRecords.
 type FetchRecordsParams struct {
 	// Done An earlier delivery whose remaining records were processed. May be empty.
-	Done *string `form:"done,omitempty" json:"done,omitempty"`
+	Done *DoneQuery `form:"done,omitempty" json:"done,omitempty"`
 
 	// Failed An earlier delivery whose remaining records failed. May be empty.
-	Failed *string `form:"failed,omitempty" json:"failed,omitempty"`
+	Failed *FailedQuery `form:"failed,omitempty" json:"failed,omitempty"`
 
 	// Released An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-	Released *string `form:"released,omitempty" json:"released,omitempty"`
+	Released *ReleasedQuery `form:"released,omitempty" json:"released,omitempty"`
 
 	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
-	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
+	Delay *DelayQuery `form:"delay,omitempty" json:"delay,omitempty"`
 
 	// Reason Shown to operators. The broker keeps the first 200 bytes.
-	Reason *string `form:"reason,omitempty" json:"reason,omitempty"`
+	Reason *ReasonQuery `form:"reason,omitempty" json:"reason,omitempty"`
 
 	// Park Another attempt cannot help: park the record at once.
-	Park *bool `form:"park,omitempty" json:"park,omitempty"`
+	Park *ParkQuery `form:"park,omitempty" json:"park,omitempty"`
 
 	// Wait How long to wait for a record. Default: `20s`. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
@@ -4136,10 +4385,10 @@ type FetchRecordsParams struct {
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
 	// Create With `false`, a missing group is an error, and is not created.
-	Create *bool `form:"create,omitempty" json:"create,omitempty"`
+	Create *CreateQuery `form:"create,omitempty" json:"create,omitempty"`
 
 	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-	Member *string `form:"member,omitempty" json:"member,omitempty"`
+	Member *MemberQuery `form:"member,omitempty" json:"member,omitempty"`
 
 	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
@@ -4157,22 +4406,22 @@ type FetchRecordsParamsMode string
 // FetchNextParams defines parameters for FetchNext.
 type FetchNextParams struct {
 	// Done An earlier delivery whose remaining records were processed. May be empty.
-	Done *string `form:"done,omitempty" json:"done,omitempty"`
+	Done *DoneQuery `form:"done,omitempty" json:"done,omitempty"`
 
 	// Failed An earlier delivery whose remaining records failed. May be empty.
-	Failed *string `form:"failed,omitempty" json:"failed,omitempty"`
+	Failed *FailedQuery `form:"failed,omitempty" json:"failed,omitempty"`
 
 	// Released An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-	Released *string `form:"released,omitempty" json:"released,omitempty"`
+	Released *ReleasedQuery `form:"released,omitempty" json:"released,omitempty"`
 
 	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
-	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
+	Delay *DelayQuery `form:"delay,omitempty" json:"delay,omitempty"`
 
 	// Reason Shown to operators. The broker keeps the first 200 bytes.
-	Reason *string `form:"reason,omitempty" json:"reason,omitempty"`
+	Reason *ReasonQuery `form:"reason,omitempty" json:"reason,omitempty"`
 
 	// Park Another attempt cannot help: park the record at once.
-	Park *bool `form:"park,omitempty" json:"park,omitempty"`
+	Park *ParkQuery `form:"park,omitempty" json:"park,omitempty"`
 
 	// Wait How long to wait for a record. Default: `20s`. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
@@ -4184,10 +4433,10 @@ type FetchNextParams struct {
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
 	// Create With `false`, a missing group is an error, and is not created.
-	Create *bool `form:"create,omitempty" json:"create,omitempty"`
+	Create *CreateQuery `form:"create,omitempty" json:"create,omitempty"`
 
 	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-	Member *string `form:"member,omitempty" json:"member,omitempty"`
+	Member *MemberQuery `form:"member,omitempty" json:"member,omitempty"`
 
 	// IdempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
@@ -4199,19 +4448,19 @@ type FetchNextParamsMode string
 // ListParkedRecordsParams defines parameters for ListParkedRecords.
 type ListParkedRecordsParams struct {
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
 // ListGroupRecordsParams defines parameters for ListGroupRecords.
 type ListGroupRecordsParams struct {
 	// Limit The maximum number of items.
-	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// PageToken The `nextPageToken` of the previous page.
-	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 
 	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
 	State ListGroupRecordsParamsState `form:"state" json:"state"`
@@ -4226,7 +4475,7 @@ type ListGroupRecordsParamsState string
 // SeekGroupParams defines parameters for SeekGroup.
 type SeekGroupParams struct {
 	// IfMatch Apply the request only if the group still has this ETag.
-	IfMatch *string `json:"if-match,omitempty"`
+	IfMatch *IfMatchHeader `json:"if-match,omitempty"`
 }
 
 // GetHistogramParams defines parameters for GetHistogram.
@@ -4256,19 +4505,19 @@ type IngestRecordsParams struct {
 	Receipts *IngestRecordsParamsReceipts `form:"receipts,omitempty" json:"receipts,omitempty"`
 
 	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
-	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
 
 	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-	ProducerId *string `json:"producer-id,omitempty"`
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
 
 	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
-	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
 
 	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
-	ProducerSeq *int64 `json:"producer-seq,omitempty"`
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
 
 	// ExpectedOffset Append only if the first record gets this offset.
-	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
 }
 
 // IngestRecordsParamsAcks defines parameters for IngestRecords.
@@ -4304,13 +4553,13 @@ type FollowPaxosParams struct {
 	Slot *int `form:"slot,omitempty" json:"slot,omitempty"`
 
 	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-	Ticket *string `form:"ticket,omitempty" json:"ticket,omitempty"`
+	Ticket *TicketQuery `form:"ticket,omitempty" json:"ticket,omitempty"`
 }
 
 // ReadPageParams defines parameters for ReadPage.
 type ReadPageParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
-	From *string `form:"from,omitempty" json:"from,omitempty"`
+	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
 	Until *string `form:"until,omitempty" json:"until,omitempty"`
@@ -4325,16 +4574,16 @@ type ReadPageParams struct {
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
-	MaxBytes *int64 `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
+	MaxBytes *MaxBytesQuery `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
 	// Wait How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
-	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+	Wait *WaitQuery `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *string `json:"read-after,omitempty"`
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *string `json:"if-none-match,omitempty"`
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // ReadPageParamsConsistency defines parameters for ReadPage.
@@ -4352,10 +4601,10 @@ type ReadRecordParams struct {
 	Redirect *ReadRecordParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *string `json:"read-after,omitempty"`
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 
 	// IfNoneMatch The ETag of a cached response.
-	IfNoneMatch *string `json:"if-none-match,omitempty"`
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
 }
 
 // ReadRecordParamsConsistency defines parameters for ReadRecord.
@@ -4367,7 +4616,7 @@ type ReadRecordParamsRedirect string
 // ReadTopicParams defines parameters for ReadTopic.
 type ReadTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
-	From *string `form:"from,omitempty" json:"from,omitempty"`
+	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Cursor The cursor of the previous page. Use it instead of `from`.
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
@@ -4382,13 +4631,13 @@ type ReadTopicParams struct {
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
-	MaxBytes *int64 `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
+	MaxBytes *MaxBytesQuery `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
 	// Wait How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
-	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
+	Wait *WaitQuery `form:"wait,omitempty" json:"wait,omitempty"`
 
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *string `json:"read-after,omitempty"`
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 }
 
 // ReadTopicParamsConsistency defines parameters for ReadTopic.
@@ -4415,22 +4664,22 @@ type ProduceRecordParams struct {
 	Redirect *ProduceRecordParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
 	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
-	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
 
 	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-	ProducerId *string `json:"producer-id,omitempty"`
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
 
 	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
-	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
 
 	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
-	ProducerSeq *int64 `json:"producer-seq,omitempty"`
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
 
 	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-	ProducerGaps *bool `json:"producer-gaps,omitempty"`
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
 
 	// ExpectedOffset Append only if the first record gets this offset.
-	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
 
 	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
 	RecordHeadersBase64 *string `json:"record-headers-base64,omitempty"`
@@ -4448,13 +4697,13 @@ type ProduceRecordParamsRedirect string
 // StreamTopicParams defines parameters for StreamTopic.
 type StreamTopicParams struct {
 	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
-	From *string `form:"from,omitempty" json:"from,omitempty"`
+	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Follow `false` stops at the current end of the topic, and makes `earliest` the default for `from`.
 	Follow *StreamTopicParamsFollow `form:"follow,omitempty" json:"follow,omitempty"`
 
 	// Partition Read only this partition.
-	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *StreamTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -4463,7 +4712,7 @@ type StreamTopicParams struct {
 	Redirect *StreamTopicParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
 	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-	ReadAfter *string `json:"read-after,omitempty"`
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
 }
 
 // StreamTopicParamsFollow defines parameters for StreamTopic.
@@ -4866,42 +5115,42 @@ type ClientInterface interface {
 	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
-	RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	RemoveBroker(ctx context.Context, broker BrokerPath, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBroker Show a broker
 	//
 	// Returns one entry of the broker list. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
-	GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UndrainBroker Return a drained broker to service
 	//
 	// Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
-	UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	UndrainBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DrainBroker Move all replicas off a broker
 	//
 	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 	//
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
-	DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	DrainBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// KillBroker Kill a broker of a development cluster
 	//
 	// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
 	//
 	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-	KillBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	KillBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CheckBrokerStop Check whether writes would continue without a broker
 	//
 	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
 	//
 	// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
-	CheckBrokerStop(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CheckBrokerStop(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetCluster Show the cluster and its controller
 	//
@@ -5000,14 +5249,14 @@ type ClientInterface interface {
 	// Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
-	DeleteIssuer(ctx context.Context, issuer string, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	DeleteIssuer(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetIssuer Show an issuer and the state of its keys
 	//
 	// Returns the view of the responding broker. Needs `admin`.
 	//
 	// Corresponds with GET /v1/issuers/{issuer} (the `GetIssuer` operationId).
-	GetIssuer(ctx context.Context, issuer string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetIssuer(ctx context.Context, issuer IssuerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutIssuerWithBody Accept the JWTs of an issuer, or client certificates
 	//
@@ -5016,7 +5265,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-	PutIssuerWithBody(ctx context.Context, issuer string, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PutIssuerWithBody(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutIssuer Accept the JWTs of an issuer, or client certificates
 	//
@@ -5025,7 +5274,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-	PutIssuer(ctx context.Context, issuer string, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	PutIssuer(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListKeys List the keys, without their secrets
 	//
@@ -5057,14 +5306,14 @@ type ClientInterface interface {
 	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	RevokeKey(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetKey Show a key, without its secret
 	//
 	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 	//
 	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetKey(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterKeyWithBody Change the grants, limits, name or expiry of a key
 	//
@@ -5073,7 +5322,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterKeyWithBody(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
 	//
@@ -5082,7 +5331,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// Login Log a browser in, for the broker’s own pages
 	//
@@ -5110,14 +5359,14 @@ type ClientInterface interface {
 	// The cluster keeps the last 1,000 finished operations. Needs `observe`.
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
-	GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CancelOperation Cancel an operation
 	//
 	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
-	CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CancelOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetRates Show the records stored per second in the last minutes
 	//
@@ -5174,14 +5423,14 @@ type ClientInterface interface {
 	// This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
-	DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	DeleteTopic(ctx context.Context, topic TopicPath, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetTopic Show a topic with the live state of its partitions
 	//
 	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
-	GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetTopic(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterTopicWithBody Change a topic’s settings or add partitions
 	//
@@ -5190,7 +5439,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithBody(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterTopicWithBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 	//
@@ -5199,7 +5448,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic string, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateTopicWithBody Create a topic
 	//
@@ -5208,7 +5457,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithBody(ctx context.Context, topic string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateTopicWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateTopic Create a topic
 	//
@@ -5217,7 +5466,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopic(ctx context.Context, topic string, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateTopic(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceBatchWithBody Append up to 1,000 records
 	//
@@ -5226,7 +5475,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-	ProduceBatchWithBody(ctx context.Context, topic string, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ProduceBatchWithBody(ctx context.Context, topic TopicPath, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceBatch Append up to 1,000 records
 	//
@@ -5235,35 +5484,35 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-	ProduceBatch(ctx context.Context, topic string, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
 	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
-	FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListTopicGroups List the consumer groups of a topic
 	//
 	// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-	ListTopicGroups(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ListTopicGroups(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteGroup Delete a consumer group and its positions
 	//
 	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
-	DeleteGroup(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	DeleteGroup(ctx context.Context, topic TopicPath, group GroupPath, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGroup Show a consumer group with its lag, members and partitions
 	//
 	// `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
-	GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetGroup(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterGroupWithBody Pause or resume a consumer group, or change its settings
 	//
@@ -5272,7 +5521,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithBody(ctx context.Context, topic string, group string, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
 	//
@@ -5281,7 +5530,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic string, group string, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateGroupWithBody Create a consumer group
 	//
@@ -5290,7 +5539,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CreateGroup Create a consumer group
 	//
@@ -5299,49 +5548,49 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroup(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupErrors Count the running, waiting or parked records by their last error
 	//
 	// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
-	ListGroupErrors(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ListGroupErrors(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FetchRecords Settle the previous delivery and lease several records
 	//
 	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
-	FetchRecords(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	FetchRecords(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGroupLag Show the lag of a consumer group over the last 15 minutes
 	//
 	// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-	GetGroupLag(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetGroupLag(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveGroupMember Remove a member from an ordered group
 	//
 	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
-	RemoveGroupMember(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*http.Response, error)
+	RemoveGroupMember(ctx context.Context, topic TopicPath, group GroupPath, member string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FetchNext Settle the previous record and lease the next one
 	//
 	// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
-	FetchNext(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	FetchNext(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListParkedRecords List the parked records
 	//
 	// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-	ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UnparkRecordsWithBody Replay or dismiss parked records
 	//
@@ -5350,7 +5599,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	UnparkRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UnparkRecords Replay or dismiss parked records
 	//
@@ -5359,14 +5608,14 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecords(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	UnparkRecords(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroupRecords List the records that are running, waiting or parked
 	//
 	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
-	ListGroupRecords(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ListGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ChangeGroupRecordsWithBody Retry, park, replay or dismiss records
 	//
@@ -5375,7 +5624,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ChangeGroupRecords Retry, park, replay or dismiss records
 	//
@@ -5384,7 +5633,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecords(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SeekGroupWithBody Move a consumer group to another position
 	//
@@ -5393,7 +5642,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-	SeekGroupWithBody(ctx context.Context, topic string, group string, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	SeekGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SeekGroup Move a consumer group to another position
 	//
@@ -5402,7 +5651,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-	SeekGroup(ctx context.Context, topic string, group string, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	SeekGroup(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SettleDeliveryWithBody Report the outcome of leased records, or extend their lease
 	//
@@ -5411,7 +5660,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-	SettleDeliveryWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	SettleDeliveryWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SettleDelivery Report the outcome of leased records, or extend their lease
 	//
@@ -5420,14 +5669,14 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-	SettleDelivery(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	SettleDelivery(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetHistogram Count the records of a topic over time
 	//
 	// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-	GetHistogram(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetHistogram(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// IngestRecordsWithBody Append a stream of records, one per line
 	//
@@ -5436,7 +5685,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
-	IngestRecordsWithBody(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	IngestRecordsWithBody(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
@@ -5445,7 +5694,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-	MoveLeaderWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	MoveLeaderWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeader Transfer the leadership of a partition
 	//
@@ -5454,42 +5703,42 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-	MoveLeader(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	MoveLeader(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetOffsets Show the offset range of a partition, and resolve a position
 	//
 	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
-	GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetOffsets(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetPaxos Show the live Paxos state of a partition
 	//
 	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-	GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FollowPaxos Follow the Paxos messages of a partition, as server-sent events
 	//
 	// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-	FollowPaxos(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	FollowPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadPage Read a page of records
 	//
 	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
-	ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadRecord Read the value of one record as it was produced
 	//
 	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
-	ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveReplicasWithBody Move a partition to other brokers
 	//
@@ -5498,7 +5747,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-	MoveReplicasWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	MoveReplicasWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveReplicas Move a partition to other brokers
 	//
@@ -5507,7 +5756,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-	MoveReplicas(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	MoveReplicas(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// TrimPartitionWithBody Delete the oldest records of a partition
 	//
@@ -5516,7 +5765,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-	TrimPartitionWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	TrimPartitionWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// TrimPartition Delete the oldest records of a partition
 	//
@@ -5525,14 +5774,14 @@ type ClientInterface interface {
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-	TrimPartition(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	TrimPartition(ctx context.Context, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadTopic Read a page of records from all partitions
 	//
 	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
-	ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
@@ -5541,14 +5790,14 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
-	ProduceRecordWithBody(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StreamTopic Read records as they arrive, one JSON object per line
 	//
 	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
-	StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// WhoAmI Show the caller, its grants and its limits
 	//
@@ -5672,7 +5921,7 @@ func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn)
 // Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 //
 // Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
-func (c *Client) RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) RemoveBroker(ctx context.Context, broker BrokerPath, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRemoveBrokerRequest(c.Server, broker, params)
 	if err != nil {
 		return nil, err
@@ -5689,7 +5938,7 @@ func (c *Client) RemoveBroker(ctx context.Context, broker string, params *Remove
 // Returns one entry of the broker list. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
-func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetBrokerRequest(c.Server, broker)
 	if err != nil {
 		return nil, err
@@ -5706,7 +5955,7 @@ func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...Req
 // Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 //
 // Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
-func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) UndrainBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUndrainBrokerRequest(c.Server, broker)
 	if err != nil {
 		return nil, err
@@ -5723,7 +5972,7 @@ func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ..
 // The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 //
 // Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
-func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) DrainBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDrainBrokerRequest(c.Server, broker)
 	if err != nil {
 		return nil, err
@@ -5740,7 +5989,7 @@ func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...R
 // Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
 //
 // Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-func (c *Client) KillBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) KillBroker(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewKillBrokerRequest(c.Server, broker)
 	if err != nil {
 		return nil, err
@@ -5757,7 +6006,7 @@ func (c *Client) KillBroker(ctx context.Context, broker string, reqEditors ...Re
 // Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
 //
 // Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
-func (c *Client) CheckBrokerStop(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CheckBrokerStop(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCheckBrokerStopRequest(c.Server, broker)
 	if err != nil {
 		return nil, err
@@ -5986,7 +6235,7 @@ func (c *Client) ListIssuers(ctx context.Context, reqEditors ...RequestEditorFn)
 // Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
 //
 // Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
-func (c *Client) DeleteIssuer(ctx context.Context, issuer string, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) DeleteIssuer(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDeleteIssuerRequest(c.Server, issuer, params)
 	if err != nil {
 		return nil, err
@@ -6003,7 +6252,7 @@ func (c *Client) DeleteIssuer(ctx context.Context, issuer string, params *Delete
 // Returns the view of the responding broker. Needs `admin`.
 //
 // Corresponds with GET /v1/issuers/{issuer} (the `GetIssuer` operationId).
-func (c *Client) GetIssuer(ctx context.Context, issuer string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetIssuer(ctx context.Context, issuer IssuerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetIssuerRequest(c.Server, issuer)
 	if err != nil {
 		return nil, err
@@ -6022,7 +6271,7 @@ func (c *Client) GetIssuer(ctx context.Context, issuer string, reqEditors ...Req
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-func (c *Client) PutIssuerWithBody(ctx context.Context, issuer string, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) PutIssuerWithBody(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutIssuerRequestWithBody(c.Server, issuer, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6041,7 +6290,7 @@ func (c *Client) PutIssuerWithBody(ctx context.Context, issuer string, params *P
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-func (c *Client) PutIssuer(ctx context.Context, issuer string, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) PutIssuer(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutIssuerRequest(c.Server, issuer, params, body)
 	if err != nil {
 		return nil, err
@@ -6113,7 +6362,7 @@ func (c *Client) CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, r
 // Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
 //
 // Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) RevokeKey(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRevokeKeyRequest(c.Server, key, params)
 	if err != nil {
 		return nil, err
@@ -6130,7 +6379,7 @@ func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyPar
 // `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 //
 // Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *Client) GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetKey(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetKeyRequest(c.Server, key)
 	if err != nil {
 		return nil, err
@@ -6149,7 +6398,7 @@ func (c *Client) GetKey(ctx context.Context, key string, reqEditors ...RequestEd
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterKeyWithBody(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterKeyRequestWithBody(c.Server, key, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6168,7 +6417,7 @@ func (c *Client) AlterKeyWithBody(ctx context.Context, key string, params *Alter
 // Takes a body of the `application/merge-patch+json` content type.
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, key, params, body)
 	if err != nil {
 		return nil, err
@@ -6236,7 +6485,7 @@ func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParam
 // The cluster keeps the last 1,000 finished operations. Needs `observe`.
 //
 // Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
-func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetOperationRequest(c.Server, operation)
 	if err != nil {
 		return nil, err
@@ -6253,7 +6502,7 @@ func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors 
 // Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 //
 // Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
-func (c *Client) CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CancelOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCancelOperationRequest(c.Server, operation)
 	if err != nil {
 		return nil, err
@@ -6380,7 +6629,7 @@ func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEd
 // This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
-func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) DeleteTopic(ctx context.Context, topic TopicPath, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDeleteTopicRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -6397,7 +6646,7 @@ func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTo
 // The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
-func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetTopic(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetTopicRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -6416,7 +6665,7 @@ func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicPar
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *Client) AlterTopicWithBody(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterTopicWithBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterTopicRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6435,7 +6684,7 @@ func (c *Client) AlterTopicWithBody(ctx context.Context, topic string, params *A
 // Takes a body of the `application/merge-patch+json` content type.
 //
 // Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic string, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
@@ -6454,7 +6703,7 @@ func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Con
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *Client) CreateTopicWithBody(ctx context.Context, topic string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CreateTopicWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateTopicRequestWithBody(c.Server, topic, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6473,7 +6722,7 @@ func (c *Client) CreateTopicWithBody(ctx context.Context, topic string, contentT
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *Client) CreateTopic(ctx context.Context, topic string, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CreateTopic(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateTopicRequest(c.Server, topic, body)
 	if err != nil {
 		return nil, err
@@ -6492,7 +6741,7 @@ func (c *Client) CreateTopic(ctx context.Context, topic string, body CreateTopic
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-func (c *Client) ProduceBatchWithBody(ctx context.Context, topic string, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ProduceBatchWithBody(ctx context.Context, topic TopicPath, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceBatchRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6511,7 +6760,7 @@ func (c *Client) ProduceBatchWithBody(ctx context.Context, topic string, params 
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-func (c *Client) ProduceBatch(ctx context.Context, topic string, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceBatchRequest(c.Server, topic, params, body)
 	if err != nil {
 		return nil, err
@@ -6528,7 +6777,7 @@ func (c *Client) ProduceBatch(ctx context.Context, topic string, params *Produce
 // For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
-func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFollowEventsRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -6545,7 +6794,7 @@ func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowE
 // Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-func (c *Client) ListTopicGroups(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ListTopicGroups(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListTopicGroupsRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -6562,7 +6811,7 @@ func (c *Client) ListTopicGroups(ctx context.Context, topic string, params *List
 // The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
-func (c *Client) DeleteGroup(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) DeleteGroup(ctx context.Context, topic TopicPath, group GroupPath, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewDeleteGroupRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6579,7 +6828,7 @@ func (c *Client) DeleteGroup(ctx context.Context, topic string, group string, pa
 // `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
-func (c *Client) GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetGroup(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetGroupRequest(c.Server, topic, group)
 	if err != nil {
 		return nil, err
@@ -6598,7 +6847,7 @@ func (c *Client) GetGroup(ctx context.Context, topic string, group string, reqEd
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *Client) AlterGroupWithBody(ctx context.Context, topic string, group string, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterGroupRequestWithBody(c.Server, topic, group, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6617,7 +6866,7 @@ func (c *Client) AlterGroupWithBody(ctx context.Context, topic string, group str
 // Takes a body of the `application/merge-patch+json` content type.
 //
 // Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic string, group string, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(c.Server, topic, group, params, body)
 	if err != nil {
 		return nil, err
@@ -6636,7 +6885,7 @@ func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Con
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *Client) CreateGroupWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CreateGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateGroupRequestWithBody(c.Server, topic, group, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6655,7 +6904,7 @@ func (c *Client) CreateGroupWithBody(ctx context.Context, topic string, group st
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *Client) CreateGroup(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) CreateGroup(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateGroupRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
@@ -6672,7 +6921,7 @@ func (c *Client) CreateGroup(ctx context.Context, topic string, group string, bo
 // Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
-func (c *Client) ListGroupErrors(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ListGroupErrors(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListGroupErrorsRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6689,7 +6938,7 @@ func (c *Client) ListGroupErrors(ctx context.Context, topic string, group string
 // Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
-func (c *Client) FetchRecords(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) FetchRecords(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFetchRecordsRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6706,7 +6955,7 @@ func (c *Client) FetchRecords(ctx context.Context, topic string, group string, p
 // The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-func (c *Client) GetGroupLag(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetGroupLag(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetGroupLagRequest(c.Server, topic, group)
 	if err != nil {
 		return nil, err
@@ -6723,7 +6972,7 @@ func (c *Client) GetGroupLag(ctx context.Context, topic string, group string, re
 // Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
-func (c *Client) RemoveGroupMember(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) RemoveGroupMember(ctx context.Context, topic TopicPath, group GroupPath, member string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRemoveGroupMemberRequest(c.Server, topic, group, member)
 	if err != nil {
 		return nil, err
@@ -6740,7 +6989,7 @@ func (c *Client) RemoveGroupMember(ctx context.Context, topic string, group stri
 // A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
-func (c *Client) FetchNext(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) FetchNext(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFetchNextRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6757,7 +7006,7 @@ func (c *Client) FetchNext(ctx context.Context, topic string, group string, para
 // Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-func (c *Client) ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ListParkedRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListParkedRecordsRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6776,7 +7025,7 @@ func (c *Client) ListParkedRecords(ctx context.Context, topic string, group stri
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUnparkRecordsRequestWithBody(c.Server, topic, group, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6795,7 +7044,7 @@ func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic string, group 
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *Client) UnparkRecords(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) UnparkRecords(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUnparkRecordsRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
@@ -6812,7 +7061,7 @@ func (c *Client) UnparkRecords(ctx context.Context, topic string, group string, 
 // Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
-func (c *Client) ListGroupRecords(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ListGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListGroupRecordsRequest(c.Server, topic, group, params)
 	if err != nil {
 		return nil, err
@@ -6831,7 +7080,7 @@ func (c *Client) ListGroupRecords(ctx context.Context, topic string, group strin
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewChangeGroupRecordsRequestWithBody(c.Server, topic, group, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6850,7 +7099,7 @@ func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic string, g
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *Client) ChangeGroupRecords(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ChangeGroupRecords(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewChangeGroupRecordsRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
@@ -6869,7 +7118,7 @@ func (c *Client) ChangeGroupRecords(ctx context.Context, topic string, group str
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-func (c *Client) SeekGroupWithBody(ctx context.Context, topic string, group string, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) SeekGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewSeekGroupRequestWithBody(c.Server, topic, group, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6888,7 +7137,7 @@ func (c *Client) SeekGroupWithBody(ctx context.Context, topic string, group stri
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-func (c *Client) SeekGroup(ctx context.Context, topic string, group string, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) SeekGroup(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewSeekGroupRequest(c.Server, topic, group, params, body)
 	if err != nil {
 		return nil, err
@@ -6907,7 +7156,7 @@ func (c *Client) SeekGroup(ctx context.Context, topic string, group string, para
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-func (c *Client) SettleDeliveryWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) SettleDeliveryWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewSettleDeliveryRequestWithBody(c.Server, topic, group, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6926,7 +7175,7 @@ func (c *Client) SettleDeliveryWithBody(ctx context.Context, topic string, group
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-func (c *Client) SettleDelivery(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) SettleDelivery(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewSettleDeliveryRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
@@ -6943,7 +7192,7 @@ func (c *Client) SettleDelivery(ctx context.Context, topic string, group string,
 // Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-func (c *Client) GetHistogram(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetHistogram(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetHistogramRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -6962,7 +7211,7 @@ func (c *Client) GetHistogram(ctx context.Context, topic string, params *GetHist
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
-func (c *Client) IngestRecordsWithBody(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) IngestRecordsWithBody(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewIngestRecordsRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6981,7 +7230,7 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic string, params
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-func (c *Client) MoveLeaderWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) MoveLeaderWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewMoveLeaderRequestWithBody(c.Server, topic, partition, contentType, body)
 	if err != nil {
 		return nil, err
@@ -7000,7 +7249,7 @@ func (c *Client) MoveLeaderWithBody(ctx context.Context, topic string, partition
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-func (c *Client) MoveLeader(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) MoveLeader(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewMoveLeaderRequest(c.Server, topic, partition, body)
 	if err != nil {
 		return nil, err
@@ -7017,7 +7266,7 @@ func (c *Client) MoveLeader(ctx context.Context, topic string, partition int32, 
 // Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
-func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetOffsets(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetOffsetsRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
@@ -7034,7 +7283,7 @@ func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, 
 // Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetPaxosRequest(c.Server, topic, partition)
 	if err != nil {
 		return nil, err
@@ -7051,7 +7300,7 @@ func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, re
 // Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-func (c *Client) FollowPaxos(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) FollowPaxos(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFollowPaxosRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
@@ -7068,7 +7317,7 @@ func (c *Client) FollowPaxos(ctx context.Context, topic string, partition int32,
 // Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
-func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReadPageRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
@@ -7085,7 +7334,7 @@ func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, pa
 // The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
-func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReadRecordRequest(c.Server, topic, partition, offset, params)
 	if err != nil {
 		return nil, err
@@ -7104,7 +7353,7 @@ func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, 
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-func (c *Client) MoveReplicasWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) MoveReplicasWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewMoveReplicasRequestWithBody(c.Server, topic, partition, contentType, body)
 	if err != nil {
 		return nil, err
@@ -7123,7 +7372,7 @@ func (c *Client) MoveReplicasWithBody(ctx context.Context, topic string, partiti
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-func (c *Client) MoveReplicas(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) MoveReplicas(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewMoveReplicasRequest(c.Server, topic, partition, body)
 	if err != nil {
 		return nil, err
@@ -7142,7 +7391,7 @@ func (c *Client) MoveReplicas(ctx context.Context, topic string, partition int32
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-func (c *Client) TrimPartitionWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) TrimPartitionWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewTrimPartitionRequestWithBody(c.Server, topic, partition, contentType, body)
 	if err != nil {
 		return nil, err
@@ -7161,7 +7410,7 @@ func (c *Client) TrimPartitionWithBody(ctx context.Context, topic string, partit
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-func (c *Client) TrimPartition(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) TrimPartition(ctx context.Context, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewTrimPartitionRequest(c.Server, topic, partition, body)
 	if err != nil {
 		return nil, err
@@ -7178,7 +7427,7 @@ func (c *Client) TrimPartition(ctx context.Context, topic string, partition int3
 // Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
-func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReadTopicRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -7197,7 +7446,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicP
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
-func (c *Client) ProduceRecordWithBody(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceRecordRequestWithBody(c.Server, topic, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -7214,7 +7463,7 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic string, params
 // Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
-func (c *Client) StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
 	if err != nil {
 		return nil, err
@@ -7423,7 +7672,7 @@ func NewListBrokersRequest(server string) (*http.Request, error) {
 }
 
 // NewRemoveBrokerRequest constructs an http.Request for the RemoveBroker method
-func NewRemoveBrokerRequest(server string, broker string, params *RemoveBrokerParams) (*http.Request, error) {
+func NewRemoveBrokerRequest(server string, broker BrokerPath, params *RemoveBrokerParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -7484,7 +7733,7 @@ func NewRemoveBrokerRequest(server string, broker string, params *RemoveBrokerPa
 }
 
 // NewGetBrokerRequest constructs an http.Request for the GetBroker method
-func NewGetBrokerRequest(server string, broker string) (*http.Request, error) {
+func NewGetBrokerRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -7518,7 +7767,7 @@ func NewGetBrokerRequest(server string, broker string) (*http.Request, error) {
 }
 
 // NewUndrainBrokerRequest constructs an http.Request for the UndrainBroker method
-func NewUndrainBrokerRequest(server string, broker string) (*http.Request, error) {
+func NewUndrainBrokerRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -7552,7 +7801,7 @@ func NewUndrainBrokerRequest(server string, broker string) (*http.Request, error
 }
 
 // NewDrainBrokerRequest constructs an http.Request for the DrainBroker method
-func NewDrainBrokerRequest(server string, broker string) (*http.Request, error) {
+func NewDrainBrokerRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -7586,7 +7835,7 @@ func NewDrainBrokerRequest(server string, broker string) (*http.Request, error) 
 }
 
 // NewKillBrokerRequest constructs an http.Request for the KillBroker method
-func NewKillBrokerRequest(server string, broker string) (*http.Request, error) {
+func NewKillBrokerRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -7620,7 +7869,7 @@ func NewKillBrokerRequest(server string, broker string) (*http.Request, error) {
 }
 
 // NewCheckBrokerStopRequest constructs an http.Request for the CheckBrokerStop method
-func NewCheckBrokerStopRequest(server string, broker string) (*http.Request, error) {
+func NewCheckBrokerStopRequest(server string, broker BrokerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8067,7 +8316,7 @@ func NewListIssuersRequest(server string) (*http.Request, error) {
 }
 
 // NewDeleteIssuerRequest constructs an http.Request for the DeleteIssuer method
-func NewDeleteIssuerRequest(server string, issuer string, params *DeleteIssuerParams) (*http.Request, error) {
+func NewDeleteIssuerRequest(server string, issuer IssuerPath, params *DeleteIssuerParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8116,7 +8365,7 @@ func NewDeleteIssuerRequest(server string, issuer string, params *DeleteIssuerPa
 }
 
 // NewGetIssuerRequest constructs an http.Request for the GetIssuer method
-func NewGetIssuerRequest(server string, issuer string) (*http.Request, error) {
+func NewGetIssuerRequest(server string, issuer IssuerPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8150,7 +8399,7 @@ func NewGetIssuerRequest(server string, issuer string) (*http.Request, error) {
 }
 
 // NewPutIssuerRequest calls the generic PutIssuer builder with application/json body
-func NewPutIssuerRequest(server string, issuer string, params *PutIssuerParams, body PutIssuerJSONRequestBody) (*http.Request, error) {
+func NewPutIssuerRequest(server string, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -8161,7 +8410,7 @@ func NewPutIssuerRequest(server string, issuer string, params *PutIssuerParams, 
 }
 
 // NewPutIssuerRequestWithBody constructs an http.Request for the PutIssuer method, with any body, and a specified content type
-func NewPutIssuerRequestWithBody(server string, issuer string, params *PutIssuerParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewPutIssuerRequestWithBody(server string, issuer IssuerPath, params *PutIssuerParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8318,7 +8567,7 @@ func NewCreateKeyRequestWithBody(server string, contentType string, body io.Read
 }
 
 // NewRevokeKeyRequest constructs an http.Request for the RevokeKey method
-func NewRevokeKeyRequest(server string, key string, params *RevokeKeyParams) (*http.Request, error) {
+func NewRevokeKeyRequest(server string, key KeyPath, params *RevokeKeyParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8367,7 +8616,7 @@ func NewRevokeKeyRequest(server string, key string, params *RevokeKeyParams) (*h
 }
 
 // NewGetKeyRequest constructs an http.Request for the GetKey method
-func NewGetKeyRequest(server string, key string) (*http.Request, error) {
+func NewGetKeyRequest(server string, key KeyPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8401,7 +8650,7 @@ func NewGetKeyRequest(server string, key string) (*http.Request, error) {
 }
 
 // NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterKey builder with application/merge-patch+json body
-func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -8412,7 +8661,7 @@ func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key 
 }
 
 // NewAlterKeyRequestWithBody constructs an http.Request for the AlterKey method, with any body, and a specified content type
-func NewAlterKeyRequestWithBody(server string, key string, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewAlterKeyRequestWithBody(server string, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8571,7 +8820,7 @@ func NewListOperationsRequest(server string, params *ListOperationsParams) (*htt
 }
 
 // NewGetOperationRequest constructs an http.Request for the GetOperation method
-func NewGetOperationRequest(server string, operation string) (*http.Request, error) {
+func NewGetOperationRequest(server string, operation OperationPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8605,7 +8854,7 @@ func NewGetOperationRequest(server string, operation string) (*http.Request, err
 }
 
 // NewCancelOperationRequest constructs an http.Request for the CancelOperation method
-func NewCancelOperationRequest(server string, operation string) (*http.Request, error) {
+func NewCancelOperationRequest(server string, operation OperationPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8911,7 +9160,7 @@ func NewListTopicsRequest(server string, params *ListTopicsParams) (*http.Reques
 }
 
 // NewDeleteTopicRequest constructs an http.Request for the DeleteTopic method
-func NewDeleteTopicRequest(server string, topic string, params *DeleteTopicParams) (*http.Request, error) {
+func NewDeleteTopicRequest(server string, topic TopicPath, params *DeleteTopicParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8960,7 +9209,7 @@ func NewDeleteTopicRequest(server string, topic string, params *DeleteTopicParam
 }
 
 // NewGetTopicRequest constructs an http.Request for the GetTopic method
-func NewGetTopicRequest(server string, topic string, params *GetTopicParams) (*http.Request, error) {
+func NewGetTopicRequest(server string, topic TopicPath, params *GetTopicParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9021,7 +9270,7 @@ func NewGetTopicRequest(server string, topic string, params *GetTopicParams) (*h
 }
 
 // NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterTopic builder with application/merge-patch+json body
-func NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(server string, topic string, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+func NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -9032,7 +9281,7 @@ func NewAlterTopicRequestWithApplicationMergePatchPlusJSONBody(server string, to
 }
 
 // NewAlterTopicRequestWithBody constructs an http.Request for the AlterTopic method, with any body, and a specified content type
-func NewAlterTopicRequestWithBody(server string, topic string, params *AlterTopicParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewAlterTopicRequestWithBody(server string, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9083,7 +9332,7 @@ func NewAlterTopicRequestWithBody(server string, topic string, params *AlterTopi
 }
 
 // NewCreateTopicRequest calls the generic CreateTopic builder with application/json body
-func NewCreateTopicRequest(server string, topic string, body CreateTopicJSONRequestBody) (*http.Request, error) {
+func NewCreateTopicRequest(server string, topic TopicPath, body CreateTopicJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -9094,7 +9343,7 @@ func NewCreateTopicRequest(server string, topic string, body CreateTopicJSONRequ
 }
 
 // NewCreateTopicRequestWithBody constructs an http.Request for the CreateTopic method, with any body, and a specified content type
-func NewCreateTopicRequestWithBody(server string, topic string, contentType string, body io.Reader) (*http.Request, error) {
+func NewCreateTopicRequestWithBody(server string, topic TopicPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9130,7 +9379,7 @@ func NewCreateTopicRequestWithBody(server string, topic string, contentType stri
 }
 
 // NewProduceBatchRequest calls the generic ProduceBatch builder with application/json body
-func NewProduceBatchRequest(server string, topic string, params *ProduceBatchParams, body ProduceBatchJSONRequestBody) (*http.Request, error) {
+func NewProduceBatchRequest(server string, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -9141,7 +9390,7 @@ func NewProduceBatchRequest(server string, topic string, params *ProduceBatchPar
 }
 
 // NewProduceBatchRequestWithBody constructs an http.Request for the ProduceBatch method, with any body, and a specified content type
-func NewProduceBatchRequestWithBody(server string, topic string, params *ProduceBatchParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewProduceBatchRequestWithBody(server string, topic TopicPath, params *ProduceBatchParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9286,7 +9535,7 @@ func NewProduceBatchRequestWithBody(server string, topic string, params *Produce
 }
 
 // NewFollowEventsRequest constructs an http.Request for the FollowEvents method
-func NewFollowEventsRequest(server string, topic string, params *FollowEventsParams) (*http.Request, error) {
+func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEventsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9433,7 +9682,7 @@ func NewFollowEventsRequest(server string, topic string, params *FollowEventsPar
 }
 
 // NewListTopicGroupsRequest constructs an http.Request for the ListTopicGroups method
-func NewListTopicGroupsRequest(server string, topic string, params *ListTopicGroupsParams) (*http.Request, error) {
+func NewListTopicGroupsRequest(server string, topic TopicPath, params *ListTopicGroupsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9530,7 +9779,7 @@ func NewListTopicGroupsRequest(server string, topic string, params *ListTopicGro
 }
 
 // NewDeleteGroupRequest constructs an http.Request for the DeleteGroup method
-func NewDeleteGroupRequest(server string, topic string, group string, params *DeleteGroupParams) (*http.Request, error) {
+func NewDeleteGroupRequest(server string, topic TopicPath, group GroupPath, params *DeleteGroupParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9586,7 +9835,7 @@ func NewDeleteGroupRequest(server string, topic string, group string, params *De
 }
 
 // NewGetGroupRequest constructs an http.Request for the GetGroup method
-func NewGetGroupRequest(server string, topic string, group string) (*http.Request, error) {
+func NewGetGroupRequest(server string, topic TopicPath, group GroupPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9627,7 +9876,7 @@ func NewGetGroupRequest(server string, topic string, group string) (*http.Reques
 }
 
 // NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterGroup builder with application/merge-patch+json body
-func NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(server string, topic string, group string, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+func NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(server string, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -9638,7 +9887,7 @@ func NewAlterGroupRequestWithApplicationMergePatchPlusJSONBody(server string, to
 }
 
 // NewAlterGroupRequestWithBody constructs an http.Request for the AlterGroup method, with any body, and a specified content type
-func NewAlterGroupRequestWithBody(server string, topic string, group string, params *AlterGroupParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewAlterGroupRequestWithBody(server string, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9696,7 +9945,7 @@ func NewAlterGroupRequestWithBody(server string, topic string, group string, par
 }
 
 // NewCreateGroupRequest calls the generic CreateGroup builder with application/json body
-func NewCreateGroupRequest(server string, topic string, group string, body CreateGroupJSONRequestBody) (*http.Request, error) {
+func NewCreateGroupRequest(server string, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -9707,7 +9956,7 @@ func NewCreateGroupRequest(server string, topic string, group string, body Creat
 }
 
 // NewCreateGroupRequestWithBody constructs an http.Request for the CreateGroup method, with any body, and a specified content type
-func NewCreateGroupRequestWithBody(server string, topic string, group string, contentType string, body io.Reader) (*http.Request, error) {
+func NewCreateGroupRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9750,7 +9999,7 @@ func NewCreateGroupRequestWithBody(server string, topic string, group string, co
 }
 
 // NewListGroupErrorsRequest constructs an http.Request for the ListGroupErrors method
-func NewListGroupErrorsRequest(server string, topic string, group string, params *ListGroupErrorsParams) (*http.Request, error) {
+func NewListGroupErrorsRequest(server string, topic TopicPath, group GroupPath, params *ListGroupErrorsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9814,7 +10063,7 @@ func NewListGroupErrorsRequest(server string, topic string, group string, params
 }
 
 // NewFetchRecordsRequest constructs an http.Request for the FetchRecords method
-func NewFetchRecordsRequest(server string, topic string, group string, params *FetchRecordsParams) (*http.Request, error) {
+func NewFetchRecordsRequest(server string, topic TopicPath, group GroupPath, params *FetchRecordsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10041,7 +10290,7 @@ func NewFetchRecordsRequest(server string, topic string, group string, params *F
 }
 
 // NewGetGroupLagRequest constructs an http.Request for the GetGroupLag method
-func NewGetGroupLagRequest(server string, topic string, group string) (*http.Request, error) {
+func NewGetGroupLagRequest(server string, topic TopicPath, group GroupPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10082,7 +10331,7 @@ func NewGetGroupLagRequest(server string, topic string, group string) (*http.Req
 }
 
 // NewRemoveGroupMemberRequest constructs an http.Request for the RemoveGroupMember method
-func NewRemoveGroupMemberRequest(server string, topic string, group string, member string) (*http.Request, error) {
+func NewRemoveGroupMemberRequest(server string, topic TopicPath, group GroupPath, member string) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10130,7 +10379,7 @@ func NewRemoveGroupMemberRequest(server string, topic string, group string, memb
 }
 
 // NewFetchNextRequest constructs an http.Request for the FetchNext method
-func NewFetchNextRequest(server string, topic string, group string, params *FetchNextParams) (*http.Request, error) {
+func NewFetchNextRequest(server string, topic TopicPath, group GroupPath, params *FetchNextParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10333,7 +10582,7 @@ func NewFetchNextRequest(server string, topic string, group string, params *Fetc
 }
 
 // NewListParkedRecordsRequest constructs an http.Request for the ListParkedRecords method
-func NewListParkedRecordsRequest(server string, topic string, group string, params *ListParkedRecordsParams) (*http.Request, error) {
+func NewListParkedRecordsRequest(server string, topic TopicPath, group GroupPath, params *ListParkedRecordsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10413,7 +10662,7 @@ func NewListParkedRecordsRequest(server string, topic string, group string, para
 }
 
 // NewUnparkRecordsRequest calls the generic UnparkRecords builder with application/json body
-func NewUnparkRecordsRequest(server string, topic string, group string, body UnparkRecordsJSONRequestBody) (*http.Request, error) {
+func NewUnparkRecordsRequest(server string, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -10424,7 +10673,7 @@ func NewUnparkRecordsRequest(server string, topic string, group string, body Unp
 }
 
 // NewUnparkRecordsRequestWithBody constructs an http.Request for the UnparkRecords method, with any body, and a specified content type
-func NewUnparkRecordsRequestWithBody(server string, topic string, group string, contentType string, body io.Reader) (*http.Request, error) {
+func NewUnparkRecordsRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10467,7 +10716,7 @@ func NewUnparkRecordsRequestWithBody(server string, topic string, group string, 
 }
 
 // NewListGroupRecordsRequest constructs an http.Request for the ListGroupRecords method
-func NewListGroupRecordsRequest(server string, topic string, group string, params *ListGroupRecordsParams) (*http.Request, error) {
+func NewListGroupRecordsRequest(server string, topic TopicPath, group GroupPath, params *ListGroupRecordsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10567,7 +10816,7 @@ func NewListGroupRecordsRequest(server string, topic string, group string, param
 }
 
 // NewChangeGroupRecordsRequest calls the generic ChangeGroupRecords builder with application/json body
-func NewChangeGroupRecordsRequest(server string, topic string, group string, body ChangeGroupRecordsJSONRequestBody) (*http.Request, error) {
+func NewChangeGroupRecordsRequest(server string, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -10578,7 +10827,7 @@ func NewChangeGroupRecordsRequest(server string, topic string, group string, bod
 }
 
 // NewChangeGroupRecordsRequestWithBody constructs an http.Request for the ChangeGroupRecords method, with any body, and a specified content type
-func NewChangeGroupRecordsRequestWithBody(server string, topic string, group string, contentType string, body io.Reader) (*http.Request, error) {
+func NewChangeGroupRecordsRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10621,7 +10870,7 @@ func NewChangeGroupRecordsRequestWithBody(server string, topic string, group str
 }
 
 // NewSeekGroupRequest calls the generic SeekGroup builder with application/json body
-func NewSeekGroupRequest(server string, topic string, group string, params *SeekGroupParams, body SeekGroupJSONRequestBody) (*http.Request, error) {
+func NewSeekGroupRequest(server string, topic TopicPath, group GroupPath, params *SeekGroupParams, body SeekGroupJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -10632,7 +10881,7 @@ func NewSeekGroupRequest(server string, topic string, group string, params *Seek
 }
 
 // NewSeekGroupRequestWithBody constructs an http.Request for the SeekGroup method, with any body, and a specified content type
-func NewSeekGroupRequestWithBody(server string, topic string, group string, params *SeekGroupParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewSeekGroupRequestWithBody(server string, topic TopicPath, group GroupPath, params *SeekGroupParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10690,7 +10939,7 @@ func NewSeekGroupRequestWithBody(server string, topic string, group string, para
 }
 
 // NewSettleDeliveryRequest calls the generic SettleDelivery builder with application/json body
-func NewSettleDeliveryRequest(server string, topic string, group string, body SettleDeliveryJSONRequestBody) (*http.Request, error) {
+func NewSettleDeliveryRequest(server string, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -10701,7 +10950,7 @@ func NewSettleDeliveryRequest(server string, topic string, group string, body Se
 }
 
 // NewSettleDeliveryRequestWithBody constructs an http.Request for the SettleDelivery method, with any body, and a specified content type
-func NewSettleDeliveryRequestWithBody(server string, topic string, group string, contentType string, body io.Reader) (*http.Request, error) {
+func NewSettleDeliveryRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10744,7 +10993,7 @@ func NewSettleDeliveryRequestWithBody(server string, topic string, group string,
 }
 
 // NewGetHistogramRequest constructs an http.Request for the GetHistogram method
-func NewGetHistogramRequest(server string, topic string, params *GetHistogramParams) (*http.Request, error) {
+func NewGetHistogramRequest(server string, topic TopicPath, params *GetHistogramParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10841,7 +11090,7 @@ func NewGetHistogramRequest(server string, topic string, params *GetHistogramPar
 }
 
 // NewIngestRecordsRequestWithBody constructs an http.Request for the IngestRecords method, with any body, and a specified content type
-func NewIngestRecordsRequestWithBody(server string, topic string, params *IngestRecordsParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewIngestRecordsRequestWithBody(server string, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -10987,7 +11236,7 @@ func NewIngestRecordsRequestWithBody(server string, topic string, params *Ingest
 }
 
 // NewMoveLeaderRequest calls the generic MoveLeader builder with application/json body
-func NewMoveLeaderRequest(server string, topic string, partition int32, body MoveLeaderJSONRequestBody) (*http.Request, error) {
+func NewMoveLeaderRequest(server string, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -10998,7 +11247,7 @@ func NewMoveLeaderRequest(server string, topic string, partition int32, body Mov
 }
 
 // NewMoveLeaderRequestWithBody constructs an http.Request for the MoveLeader method, with any body, and a specified content type
-func NewMoveLeaderRequestWithBody(server string, topic string, partition int32, contentType string, body io.Reader) (*http.Request, error) {
+func NewMoveLeaderRequestWithBody(server string, topic TopicPath, partition PartitionPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11041,7 +11290,7 @@ func NewMoveLeaderRequestWithBody(server string, topic string, partition int32, 
 }
 
 // NewGetOffsetsRequest constructs an http.Request for the GetOffsets method
-func NewGetOffsetsRequest(server string, topic string, partition int32, params *GetOffsetsParams) (*http.Request, error) {
+func NewGetOffsetsRequest(server string, topic TopicPath, partition PartitionPath, params *GetOffsetsParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11133,7 +11382,7 @@ func NewGetOffsetsRequest(server string, topic string, partition int32, params *
 }
 
 // NewGetPaxosRequest constructs an http.Request for the GetPaxos method
-func NewGetPaxosRequest(server string, topic string, partition int32) (*http.Request, error) {
+func NewGetPaxosRequest(server string, topic TopicPath, partition PartitionPath) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11174,7 +11423,7 @@ func NewGetPaxosRequest(server string, topic string, partition int32) (*http.Req
 }
 
 // NewFollowPaxosRequest constructs an http.Request for the FollowPaxos method
-func NewFollowPaxosRequest(server string, topic string, partition int32, params *FollowPaxosParams) (*http.Request, error) {
+func NewFollowPaxosRequest(server string, topic TopicPath, partition PartitionPath, params *FollowPaxosParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11254,7 +11503,7 @@ func NewFollowPaxosRequest(server string, topic string, partition int32, params 
 }
 
 // NewReadPageRequest constructs an http.Request for the ReadPage method
-func NewReadPageRequest(server string, topic string, partition int32, params *ReadPageParams) (*http.Request, error) {
+func NewReadPageRequest(server string, topic TopicPath, partition PartitionPath, params *ReadPageParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11420,7 +11669,7 @@ func NewReadPageRequest(server string, topic string, partition int32, params *Re
 }
 
 // NewReadRecordRequest constructs an http.Request for the ReadRecord method
-func NewReadRecordRequest(server string, topic string, partition int32, offset int64, params *ReadRecordParams) (*http.Request, error) {
+func NewReadRecordRequest(server string, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11533,7 +11782,7 @@ func NewReadRecordRequest(server string, topic string, partition int32, offset i
 }
 
 // NewMoveReplicasRequest calls the generic MoveReplicas builder with application/json body
-func NewMoveReplicasRequest(server string, topic string, partition int32, body MoveReplicasJSONRequestBody) (*http.Request, error) {
+func NewMoveReplicasRequest(server string, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -11544,7 +11793,7 @@ func NewMoveReplicasRequest(server string, topic string, partition int32, body M
 }
 
 // NewMoveReplicasRequestWithBody constructs an http.Request for the MoveReplicas method, with any body, and a specified content type
-func NewMoveReplicasRequestWithBody(server string, topic string, partition int32, contentType string, body io.Reader) (*http.Request, error) {
+func NewMoveReplicasRequestWithBody(server string, topic TopicPath, partition PartitionPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11587,7 +11836,7 @@ func NewMoveReplicasRequestWithBody(server string, topic string, partition int32
 }
 
 // NewTrimPartitionRequest calls the generic TrimPartition builder with application/json body
-func NewTrimPartitionRequest(server string, topic string, partition int32, body TrimPartitionJSONRequestBody) (*http.Request, error) {
+func NewTrimPartitionRequest(server string, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -11598,7 +11847,7 @@ func NewTrimPartitionRequest(server string, topic string, partition int32, body 
 }
 
 // NewTrimPartitionRequestWithBody constructs an http.Request for the TrimPartition method, with any body, and a specified content type
-func NewTrimPartitionRequestWithBody(server string, topic string, partition int32, contentType string, body io.Reader) (*http.Request, error) {
+func NewTrimPartitionRequestWithBody(server string, topic TopicPath, partition PartitionPath, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11641,7 +11890,7 @@ func NewTrimPartitionRequestWithBody(server string, topic string, partition int3
 }
 
 // NewReadTopicRequest constructs an http.Request for the ReadTopic method
-func NewReadTopicRequest(server string, topic string, params *ReadTopicParams) (*http.Request, error) {
+func NewReadTopicRequest(server string, topic TopicPath, params *ReadTopicParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11789,7 +12038,7 @@ func NewReadTopicRequest(server string, topic string, params *ReadTopicParams) (
 }
 
 // NewProduceRecordRequestWithBody constructs an http.Request for the ProduceRecord method, with any body, and a specified content type
-func NewProduceRecordRequestWithBody(server string, topic string, params *ProduceRecordParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -11992,7 +12241,7 @@ func NewProduceRecordRequestWithBody(server string, topic string, params *Produc
 }
 
 // NewStreamTopicRequest constructs an http.Request for the StreamTopic method
-func NewStreamTopicRequest(server string, topic string, params *StreamTopicParams) (*http.Request, error) {
+func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -12274,7 +12523,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
-	RemoveBrokerWithResponse(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*RemoveBrokerResponse, error)
+	RemoveBrokerWithResponse(ctx context.Context, broker BrokerPath, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*RemoveBrokerResponse, error)
 
 	// GetBrokerWithResponse Show a broker
 	//
@@ -12283,7 +12532,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
-	GetBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*GetBrokerResponse, error)
+	GetBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*GetBrokerResponse, error)
 
 	// UndrainBrokerWithResponse Return a drained broker to service
 	//
@@ -12292,7 +12541,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
-	UndrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*UndrainBrokerResponse, error)
+	UndrainBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*UndrainBrokerResponse, error)
 
 	// DrainBrokerWithResponse Move all replicas off a broker
 	//
@@ -12301,7 +12550,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
-	DrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error)
+	DrainBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error)
 
 	// KillBrokerWithResponse Kill a broker of a development cluster
 	//
@@ -12310,7 +12559,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-	KillBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error)
+	KillBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error)
 
 	// CheckBrokerStopWithResponse Check whether writes would continue without a broker
 	//
@@ -12319,7 +12568,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
-	CheckBrokerStopWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error)
+	CheckBrokerStopWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error)
 
 	// GetClusterWithResponse Show the cluster and its controller
 	//
@@ -12436,7 +12685,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
-	DeleteIssuerWithResponse(ctx context.Context, issuer string, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*DeleteIssuerResponse, error)
+	DeleteIssuerWithResponse(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*DeleteIssuerResponse, error)
 
 	// GetIssuerWithResponse Show an issuer and the state of its keys
 	//
@@ -12445,7 +12694,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/issuers/{issuer} (the `GetIssuer` operationId).
-	GetIssuerWithResponse(ctx context.Context, issuer string, reqEditors ...RequestEditorFn) (*GetIssuerResponse, error)
+	GetIssuerWithResponse(ctx context.Context, issuer IssuerPath, reqEditors ...RequestEditorFn) (*GetIssuerResponse, error)
 
 	// PutIssuerWithBodyWithResponse Accept the JWTs of an issuer, or client certificates
 	//
@@ -12454,7 +12703,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-	PutIssuerWithBodyWithResponse(ctx context.Context, issuer string, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error)
+	PutIssuerWithBodyWithResponse(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error)
 
 	// PutIssuerWithResponse Accept the JWTs of an issuer, or client certificates
 	//
@@ -12463,7 +12712,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-	PutIssuerWithResponse(ctx context.Context, issuer string, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error)
+	PutIssuerWithResponse(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error)
 
 	// ListKeysWithResponse List the keys, without their secrets
 	//
@@ -12499,7 +12748,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
+	RevokeKeyWithResponse(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
 
 	// GetKeyWithResponse Show a key, without its secret
 	//
@@ -12508,7 +12757,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
+	GetKeyWithResponse(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
 
 	// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
 	//
@@ -12517,7 +12766,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+	AlterKeyWithBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
 
 	// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
 	//
@@ -12526,7 +12775,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
 
 	// LoginWithResponse Log a browser in, for the broker’s own pages
 	//
@@ -12562,7 +12811,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
-	GetOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*GetOperationResponse, error)
+	GetOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*GetOperationResponse, error)
 
 	// CancelOperationWithResponse Cancel an operation
 	//
@@ -12571,7 +12820,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
-	CancelOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
+	CancelOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
 
 	// GetRatesWithResponse Show the records stored per second in the last minutes
 	//
@@ -12634,7 +12883,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
-	DeleteTopicWithResponse(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*DeleteTopicResponse, error)
+	DeleteTopicWithResponse(ctx context.Context, topic TopicPath, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*DeleteTopicResponse, error)
 
 	// GetTopicWithResponse Show a topic with the live state of its partitions
 	//
@@ -12643,7 +12892,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
-	GetTopicWithResponse(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error)
+	GetTopicWithResponse(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error)
 
 	// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
 	//
@@ -12652,7 +12901,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithBodyWithResponse(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
+	AlterTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
 
 	// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 	//
@@ -12661,7 +12910,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-	AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic string, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
+	AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
 
 	// CreateTopicWithBodyWithResponse Create a topic
 	//
@@ -12670,7 +12919,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithBodyWithResponse(ctx context.Context, topic string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
+	CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
 
 	// CreateTopicWithResponse Create a topic
 	//
@@ -12679,7 +12928,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-	CreateTopicWithResponse(ctx context.Context, topic string, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
+	CreateTopicWithResponse(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error)
 
 	// ProduceBatchWithBodyWithResponse Append up to 1,000 records
 	//
@@ -12688,7 +12937,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-	ProduceBatchWithBodyWithResponse(ctx context.Context, topic string, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
+	ProduceBatchWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
 
 	// ProduceBatchWithResponse Append up to 1,000 records
 	//
@@ -12697,7 +12946,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-	ProduceBatchWithResponse(ctx context.Context, topic string, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
+	ProduceBatchWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
@@ -12706,7 +12955,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
-	FollowEventsWithResponse(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error)
+	FollowEventsWithResponse(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error)
 
 	// ListTopicGroupsWithResponse List the consumer groups of a topic
 	//
@@ -12715,7 +12964,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-	ListTopicGroupsWithResponse(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error)
+	ListTopicGroupsWithResponse(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error)
 
 	// DeleteGroupWithResponse Delete a consumer group and its positions
 	//
@@ -12724,7 +12973,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
-	DeleteGroupWithResponse(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*DeleteGroupResponse, error)
+	DeleteGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*DeleteGroupResponse, error)
 
 	// GetGroupWithResponse Show a consumer group with its lag, members and partitions
 	//
@@ -12733,7 +12982,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
-	GetGroupWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupResponse, error)
+	GetGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupResponse, error)
 
 	// AlterGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
@@ -12742,7 +12991,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithBodyWithResponse(ctx context.Context, topic string, group string, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
+	AlterGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
 
 	// AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
@@ -12751,7 +13000,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-	AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic string, group string, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
+	AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error)
 
 	// CreateGroupWithBodyWithResponse Create a consumer group
 	//
@@ -12760,7 +13009,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
+	CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
 	// CreateGroupWithResponse Create a consumer group
 	//
@@ -12769,7 +13018,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-	CreateGroupWithResponse(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
+	CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
 	// ListGroupErrorsWithResponse Count the running, waiting or parked records by their last error
 	//
@@ -12778,7 +13027,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
-	ListGroupErrorsWithResponse(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error)
+	ListGroupErrorsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error)
 
 	// FetchRecordsWithResponse Settle the previous delivery and lease several records
 	//
@@ -12787,7 +13036,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
-	FetchRecordsWithResponse(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error)
+	FetchRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error)
 
 	// GetGroupLagWithResponse Show the lag of a consumer group over the last 15 minutes
 	//
@@ -12796,7 +13045,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-	GetGroupLagWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error)
+	GetGroupLagWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error)
 
 	// RemoveGroupMemberWithResponse Remove a member from an ordered group
 	//
@@ -12805,7 +13054,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
-	RemoveGroupMemberWithResponse(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*RemoveGroupMemberResponse, error)
+	RemoveGroupMemberWithResponse(ctx context.Context, topic TopicPath, group GroupPath, member string, reqEditors ...RequestEditorFn) (*RemoveGroupMemberResponse, error)
 
 	// FetchNextWithResponse Settle the previous record and lease the next one
 	//
@@ -12814,7 +13063,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
-	FetchNextWithResponse(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error)
+	FetchNextWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error)
 
 	// ListParkedRecordsWithResponse List the parked records
 	//
@@ -12823,7 +13072,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-	ListParkedRecordsWithResponse(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error)
+	ListParkedRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error)
 
 	// UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
 	//
@@ -12832,7 +13081,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
+	UnparkRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
 
 	// UnparkRecordsWithResponse Replay or dismiss parked records
 	//
@@ -12841,7 +13090,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-	UnparkRecordsWithResponse(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
+	UnparkRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
 
 	// ListGroupRecordsWithResponse List the records that are running, waiting or parked
 	//
@@ -12850,7 +13099,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
-	ListGroupRecordsWithResponse(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error)
+	ListGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error)
 
 	// ChangeGroupRecordsWithBodyWithResponse Retry, park, replay or dismiss records
 	//
@@ -12859,7 +13108,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+	ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
 
 	// ChangeGroupRecordsWithResponse Retry, park, replay or dismiss records
 	//
@@ -12868,7 +13117,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-	ChangeGroupRecordsWithResponse(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+	ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
 
 	// SeekGroupWithBodyWithResponse Move a consumer group to another position
 	//
@@ -12877,7 +13126,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-	SeekGroupWithBodyWithResponse(ctx context.Context, topic string, group string, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error)
+	SeekGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error)
 
 	// SeekGroupWithResponse Move a consumer group to another position
 	//
@@ -12886,7 +13135,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-	SeekGroupWithResponse(ctx context.Context, topic string, group string, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error)
+	SeekGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error)
 
 	// SettleDeliveryWithBodyWithResponse Report the outcome of leased records, or extend their lease
 	//
@@ -12895,7 +13144,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-	SettleDeliveryWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
+	SettleDeliveryWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
 
 	// SettleDeliveryWithResponse Report the outcome of leased records, or extend their lease
 	//
@@ -12904,7 +13153,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-	SettleDeliveryWithResponse(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
+	SettleDeliveryWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
 
 	// GetHistogramWithResponse Count the records of a topic over time
 	//
@@ -12913,7 +13162,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-	GetHistogramWithResponse(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error)
+	GetHistogramWithResponse(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error)
 
 	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
@@ -12922,7 +13171,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
-	IngestRecordsWithBodyWithResponse(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error)
+	IngestRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error)
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
@@ -12931,7 +13180,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-	MoveLeaderWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
+	MoveLeaderWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
 
 	// MoveLeaderWithResponse Transfer the leadership of a partition
 	//
@@ -12940,7 +13189,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-	MoveLeaderWithResponse(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
+	MoveLeaderWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
 
 	// GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 	//
@@ -12949,7 +13198,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
-	GetOffsetsWithResponse(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error)
+	GetOffsetsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error)
 
 	// GetPaxosWithResponse Show the live Paxos state of a partition
 	//
@@ -12958,7 +13207,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-	GetPaxosWithResponse(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error)
+	GetPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error)
 
 	// FollowPaxosWithResponse Follow the Paxos messages of a partition, as server-sent events
 	//
@@ -12967,7 +13216,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-	FollowPaxosWithResponse(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error)
+	FollowPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error)
 
 	// ReadPageWithResponse Read a page of records
 	//
@@ -12976,7 +13225,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
-	ReadPageWithResponse(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*ReadPageResponse, error)
+	ReadPageWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*ReadPageResponse, error)
 
 	// ReadRecordWithResponse Read the value of one record as it was produced
 	//
@@ -12985,7 +13234,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
-	ReadRecordWithResponse(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*ReadRecordResponse, error)
+	ReadRecordWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*ReadRecordResponse, error)
 
 	// MoveReplicasWithBodyWithResponse Move a partition to other brokers
 	//
@@ -12994,7 +13243,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-	MoveReplicasWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
+	MoveReplicasWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
 
 	// MoveReplicasWithResponse Move a partition to other brokers
 	//
@@ -13003,7 +13252,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-	MoveReplicasWithResponse(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
+	MoveReplicasWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
 
 	// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 	//
@@ -13012,7 +13261,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-	TrimPartitionWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
+	TrimPartitionWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
 
 	// TrimPartitionWithResponse Delete the oldest records of a partition
 	//
@@ -13021,7 +13270,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-	TrimPartitionWithResponse(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
+	TrimPartitionWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
 
 	// ReadTopicWithResponse Read a page of records from all partitions
 	//
@@ -13030,7 +13279,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
-	ReadTopicWithResponse(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*ReadTopicResponse, error)
+	ReadTopicWithResponse(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*ReadTopicResponse, error)
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
@@ -13039,7 +13288,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
-	ProduceRecordWithBodyWithResponse(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
+	ProduceRecordWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
@@ -13048,7 +13297,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
-	StreamTopicWithResponse(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
+	StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
 
 	// WhoAmIWithResponse Show the caller, its grants and its limits
 	//
@@ -13069,47 +13318,18 @@ type ClientWithResponsesInterface interface {
 	GetWritableWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetWritableResponse, error)
 }
 
-// GetProtectedResourceResponse200Headers the declared response headers of an HTTP 200 response for GetProtectedResource
-type GetProtectedResourceResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetProtectedResourceResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ProtectedResource
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetProtectedResourceResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetProtectedResourceResponse) GetJSON200() *ProtectedResource {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetProtectedResourceResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetProtectedResourceResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetProtectedResourceResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13148,15 +13368,11 @@ func (r GetProtectedResourceResponse) ContentType() string {
 
 // GetLiveResponse200Headers the declared response headers of an HTTP 200 response for GetLive
 type GetLiveResponse200Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
 // GetLiveResponse503Headers the declared response headers of an HTTP 503 response for GetLive
 type GetLiveResponse503Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
@@ -13165,10 +13381,6 @@ type GetLiveResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Health
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Health
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -13182,16 +13394,6 @@ type GetLiveResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetLiveResponse) GetJSON200() *Health {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetLiveResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetLiveResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
 }
 
 // GetJSON503 returns the response for an HTTP 503 `application/json` response
@@ -13233,47 +13435,11 @@ func (r GetLiveResponse) ContentType() string {
 	return ""
 }
 
-// GetMetricsResponse200Headers the declared response headers of an HTTP 200 response for GetMetrics
-type GetMetricsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetMetricsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetMetricsResponse200Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetMetricsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetMetricsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetMetricsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetMetricsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13312,15 +13478,11 @@ func (r GetMetricsResponse) ContentType() string {
 
 // GetReadyResponse200Headers the declared response headers of an HTTP 200 response for GetReady
 type GetReadyResponse200Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
 // GetReadyResponse503Headers the declared response headers of an HTTP 503 response for GetReady
 type GetReadyResponse503Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
@@ -13329,10 +13491,6 @@ type GetReadyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Health
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Health
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -13346,16 +13504,6 @@ type GetReadyResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetReadyResponse) GetJSON200() *Health {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetReadyResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetReadyResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
 }
 
 // GetJSON503 returns the response for an HTTP 503 `application/json` response
@@ -13399,15 +13547,11 @@ func (r GetReadyResponse) ContentType() string {
 
 // GetStartedResponse200Headers the declared response headers of an HTTP 200 response for GetStarted
 type GetStartedResponse200Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
 // GetStartedResponse503Headers the declared response headers of an HTTP 503 response for GetStarted
 type GetStartedResponse503Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
@@ -13416,10 +13560,6 @@ type GetStartedResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Health
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Health
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -13433,16 +13573,6 @@ type GetStartedResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetStartedResponse) GetJSON200() *Health {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetStartedResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetStartedResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
 }
 
 // GetJSON503 returns the response for an HTTP 503 `application/json` response
@@ -13484,54 +13614,18 @@ func (r GetStartedResponse) ContentType() string {
 	return ""
 }
 
-// ListBrokersResponse200Headers the declared response headers of an HTTP 200 response for ListBrokers
-type ListBrokersResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListBrokersResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *BrokerList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListBrokersResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListBrokersResponse) GetJSON200() *BrokerList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListBrokersResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListBrokersResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListBrokersResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListBrokersResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13570,9 +13664,7 @@ func (r ListBrokersResponse) ContentType() string {
 
 // RemoveBrokerResponse202Headers the declared response headers of an HTTP 202 response for RemoveBroker
 type RemoveBrokerResponse202Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type RemoveBrokerResponse struct {
@@ -13580,24 +13672,6 @@ type RemoveBrokerResponse struct {
 	HTTPResponse *http.Response
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers202 the parsed response headers for an HTTP 202 response
@@ -13607,51 +13681,6 @@ type RemoveBrokerResponse struct {
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
 func (r RemoveBrokerResponse) GetJSON202() *Operation {
 	return r.JSON202
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r RemoveBrokerResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13688,61 +13717,18 @@ func (r RemoveBrokerResponse) ContentType() string {
 	return ""
 }
 
-// GetBrokerResponse200Headers the declared response headers of an HTTP 200 response for GetBroker
-type GetBrokerResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetBrokerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Broker
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetBrokerResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetBrokerResponse) GetJSON200() *Broker {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetBrokerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetBrokerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetBrokerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetBrokerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetBrokerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13779,75 +13765,11 @@ func (r GetBrokerResponse) ContentType() string {
 	return ""
 }
 
-// UndrainBrokerResponse204Headers the declared response headers of an HTTP 204 response for UndrainBroker
-type UndrainBrokerResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type UndrainBrokerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers204 the parsed response headers for an HTTP 204 response
-	Headers204 *UndrainBrokerResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r UndrainBrokerResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -13886,9 +13808,7 @@ func (r UndrainBrokerResponse) ContentType() string {
 
 // DrainBrokerResponse202Headers the declared response headers of an HTTP 202 response for DrainBroker
 type DrainBrokerResponse202Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type DrainBrokerResponse struct {
@@ -13896,24 +13816,6 @@ type DrainBrokerResponse struct {
 	HTTPResponse *http.Response
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers202 the parsed response headers for an HTTP 202 response
@@ -13923,51 +13825,6 @@ type DrainBrokerResponse struct {
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
 func (r DrainBrokerResponse) GetJSON202() *Operation {
 	return r.JSON202
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r DrainBrokerResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14007,43 +13864,8 @@ func (r DrainBrokerResponse) ContentType() string {
 type KillBrokerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r KillBrokerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14080,61 +13902,18 @@ func (r KillBrokerResponse) ContentType() string {
 	return ""
 }
 
-// CheckBrokerStopResponse200Headers the declared response headers of an HTTP 200 response for CheckBrokerStop
-type CheckBrokerStopResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type CheckBrokerStopResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *StopCheck
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *CheckBrokerStopResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r CheckBrokerStopResponse) GetJSON200() *StopCheck {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CheckBrokerStopResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CheckBrokerStopResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CheckBrokerStopResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r CheckBrokerStopResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CheckBrokerStopResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14171,54 +13950,18 @@ func (r CheckBrokerStopResponse) ContentType() string {
 	return ""
 }
 
-// GetClusterResponse200Headers the declared response headers of an HTTP 200 response for GetCluster
-type GetClusterResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetClusterResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Cluster
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetClusterResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetClusterResponse) GetJSON200() *Cluster {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetClusterResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetClusterResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetClusterResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetClusterResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14255,89 +13998,18 @@ func (r GetClusterResponse) ContentType() string {
 	return ""
 }
 
-// AlterClusterResponse200Headers the declared response headers of an HTTP 200 response for AlterCluster
-type AlterClusterResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type AlterClusterResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Cluster
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *AlterClusterResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AlterClusterResponse) GetJSON200() *Cluster {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r AlterClusterResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14374,54 +14046,11 @@ func (r AlterClusterResponse) ContentType() string {
 	return ""
 }
 
-// FollowClusterResponse200Headers the declared response headers of an HTTP 200 response for FollowCluster
-type FollowClusterResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type FollowClusterResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *FollowClusterResponse200Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FollowClusterResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14458,54 +14087,18 @@ func (r FollowClusterResponse) ContentType() string {
 	return ""
 }
 
-// GetClusterHealthResponse200Headers the declared response headers of an HTTP 200 response for GetClusterHealth
-type GetClusterHealthResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetClusterHealthResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ClusterHealth
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetClusterHealthResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetClusterHealthResponse) GetJSON200() *ClusterHealth {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetClusterHealthResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetClusterHealthResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetClusterHealthResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetClusterHealthResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14542,75 +14135,18 @@ func (r GetClusterHealthResponse) ContentType() string {
 	return ""
 }
 
-// PlanRebalanceResponse200Headers the declared response headers of an HTTP 200 response for PlanRebalance
-type PlanRebalanceResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type PlanRebalanceResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *RebalancePlan
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *PlanRebalanceResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r PlanRebalanceResponse) GetJSON200() *RebalancePlan {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r PlanRebalanceResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14649,9 +14185,7 @@ func (r PlanRebalanceResponse) ContentType() string {
 
 // RebalanceResponse202Headers the declared response headers of an HTTP 202 response for Rebalance
 type RebalanceResponse202Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type RebalanceResponse struct {
@@ -14659,22 +14193,6 @@ type RebalanceResponse struct {
 	HTTPResponse *http.Response
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers202 the parsed response headers for an HTTP 202 response
@@ -14684,46 +14202,6 @@ type RebalanceResponse struct {
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
 func (r RebalanceResponse) GetJSON202() *Operation {
 	return r.JSON202
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r RebalanceResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14760,89 +14238,18 @@ func (r RebalanceResponse) ContentType() string {
 	return ""
 }
 
-// RecoverClusterResponse200Headers the declared response headers of an HTTP 200 response for RecoverCluster
-type RecoverClusterResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type RecoverClusterResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Recovery
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *RecoverClusterResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RecoverClusterResponse) GetJSON200() *Recovery {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r RecoverClusterResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14879,68 +14286,11 @@ func (r RecoverClusterResponse) ContentType() string {
 	return ""
 }
 
-// FinishUpgradeResponse204Headers the declared response headers of an HTTP 204 response for FinishUpgrade
-type FinishUpgradeResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type FinishUpgradeResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers204 the parsed response headers for an HTTP 204 response
-	Headers204 *FinishUpgradeResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r FinishUpgradeResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -14977,68 +14327,18 @@ func (r FinishUpgradeResponse) ContentType() string {
 	return ""
 }
 
-// ListGroupsResponse200Headers the declared response headers of an HTTP 200 response for ListGroups
-type ListGroupsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListGroupsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListGroupsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListGroupsResponse) GetJSON200() *GroupList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ListGroupsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15075,54 +14375,18 @@ func (r ListGroupsResponse) ContentType() string {
 	return ""
 }
 
-// ListIssuersResponse200Headers the declared response headers of an HTTP 200 response for ListIssuers
-type ListIssuersResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListIssuersResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *IssuerList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListIssuersResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListIssuersResponse) GetJSON200() *IssuerList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListIssuersResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListIssuersResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListIssuersResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListIssuersResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15159,89 +14423,18 @@ func (r ListIssuersResponse) ContentType() string {
 	return ""
 }
 
-// DeleteIssuerResponse200Headers the declared response headers of an HTTP 200 response for DeleteIssuer
-type DeleteIssuerResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type DeleteIssuerResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ChangedIssuer
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *DeleteIssuerResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r DeleteIssuerResponse) GetJSON200() *ChangedIssuer {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r DeleteIssuerResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15280,9 +14473,7 @@ func (r DeleteIssuerResponse) ContentType() string {
 
 // GetIssuerResponse200Headers the declared response headers of an HTTP 200 response for GetIssuer
 type GetIssuerResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type GetIssuerResponse struct {
@@ -15290,16 +14481,6 @@ type GetIssuerResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Issuer
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -15309,31 +14490,6 @@ type GetIssuerResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetIssuerResponse) GetJSON200() *Issuer {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetIssuerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetIssuerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetIssuerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetIssuerResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetIssuerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15372,16 +14528,12 @@ func (r GetIssuerResponse) ContentType() string {
 
 // PutIssuerResponse200Headers the declared response headers of an HTTP 200 response for PutIssuer
 type PutIssuerResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 // PutIssuerResponse201Headers the declared response headers of an HTTP 201 response for PutIssuer
 type PutIssuerResponse201Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type PutIssuerResponse struct {
@@ -15391,28 +14543,6 @@ type PutIssuerResponse struct {
 	JSON200 *ChangedIssuer
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *ChangedIssuer
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -15429,61 +14559,6 @@ func (r PutIssuerResponse) GetJSON200() *ChangedIssuer {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r PutIssuerResponse) GetJSON201() *ChangedIssuer {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r PutIssuerResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15520,54 +14595,18 @@ func (r PutIssuerResponse) ContentType() string {
 	return ""
 }
 
-// ListKeysResponse200Headers the declared response headers of an HTTP 200 response for ListKeys
-type ListKeysResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListKeysResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *KeyList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListKeysResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListKeysResponse) GetJSON200() *KeyList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListKeysResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListKeysResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListKeysResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListKeysResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15606,9 +14645,7 @@ func (r ListKeysResponse) ContentType() string {
 
 // CreateKeyResponse201Headers the declared response headers of an HTTP 201 response for CreateKey
 type CreateKeyResponse201Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type CreateKeyResponse struct {
@@ -15616,26 +14653,6 @@ type CreateKeyResponse struct {
 	HTTPResponse *http.Response
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *CreatedKey
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers201 the parsed response headers for an HTTP 201 response
@@ -15645,56 +14662,6 @@ type CreateKeyResponse struct {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r CreateKeyResponse) GetJSON201() *CreatedKey {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r CreateKeyResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15731,96 +14698,18 @@ func (r CreateKeyResponse) ContentType() string {
 	return ""
 }
 
-// RevokeKeyResponse200Headers the declared response headers of an HTTP 200 response for RevokeKey
-type RevokeKeyResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type RevokeKeyResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ChangedKey
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *RevokeKeyResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r RevokeKeyResponse) GetJSON200() *ChangedKey {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r RevokeKeyResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15859,9 +14748,7 @@ func (r RevokeKeyResponse) ContentType() string {
 
 // GetKeyResponse200Headers the declared response headers of an HTTP 200 response for GetKey
 type GetKeyResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type GetKeyResponse struct {
@@ -15869,16 +14756,6 @@ type GetKeyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *KeyDetails
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -15888,31 +14765,6 @@ type GetKeyResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetKeyResponse) GetJSON200() *KeyDetails {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetKeyResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -15951,9 +14803,7 @@ func (r GetKeyResponse) ContentType() string {
 
 // AlterKeyResponse200Headers the declared response headers of an HTTP 200 response for AlterKey
 type AlterKeyResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type AlterKeyResponse struct {
@@ -15961,30 +14811,6 @@ type AlterKeyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *ChangedKey
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -15994,66 +14820,6 @@ type AlterKeyResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AlterKeyResponse) GetJSON200() *ChangedKey {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r AlterKeyResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16092,53 +14858,16 @@ func (r AlterKeyResponse) ContentType() string {
 
 // LoginResponse204Headers the declared response headers of an HTTP 204 response for Login
 type LoginResponse204Headers struct {
-	RequestId   string
-	SetCookie   *string
-	SynodBroker string
+	SetCookie *string
 }
 
 type LoginResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers204 the parsed response headers for an HTTP 204 response
 	Headers204 *LoginResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r LoginResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r LoginResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r LoginResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r LoginResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r LoginResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16177,39 +14906,16 @@ func (r LoginResponse) ContentType() string {
 
 // LogoutResponse204Headers the declared response headers of an HTTP 204 response for Logout
 type LogoutResponse204Headers struct {
-	RequestId   string
-	SetCookie   *string
-	SynodBroker string
+	SetCookie *string
 }
 
 type LogoutResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers204 the parsed response headers for an HTTP 204 response
 	Headers204 *LogoutResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r LogoutResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r LogoutResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r LogoutResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16246,54 +14952,18 @@ func (r LogoutResponse) ContentType() string {
 	return ""
 }
 
-// ListOperationsResponse200Headers the declared response headers of an HTTP 200 response for ListOperations
-type ListOperationsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListOperationsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *OperationList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListOperationsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListOperationsResponse) GetJSON200() *OperationList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListOperationsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListOperationsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListOperationsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListOperationsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16330,75 +15000,18 @@ func (r ListOperationsResponse) ContentType() string {
 	return ""
 }
 
-// GetOperationResponse200Headers the declared response headers of an HTTP 200 response for GetOperation
-type GetOperationResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetOperationResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetOperationResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetOperationResponse) GetJSON200() *Operation {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r GetOperationResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16435,82 +15048,18 @@ func (r GetOperationResponse) ContentType() string {
 	return ""
 }
 
-// CancelOperationResponse200Headers the declared response headers of an HTTP 200 response for CancelOperation
-type CancelOperationResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type CancelOperationResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *CancelOperationResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r CancelOperationResponse) GetJSON200() *Operation {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r CancelOperationResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16547,54 +15096,18 @@ func (r CancelOperationResponse) ContentType() string {
 	return ""
 }
 
-// GetRatesResponse200Headers the declared response headers of an HTTP 200 response for GetRates
-type GetRatesResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetRatesResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Rates
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetRatesResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetRatesResponse) GetJSON200() *Rates {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetRatesResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetRatesResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetRatesResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetRatesResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16631,68 +15144,18 @@ func (r GetRatesResponse) ContentType() string {
 	return ""
 }
 
-// CreateTicketResponse201Headers the declared response headers of an HTTP 201 response for CreateTicket
-type CreateTicketResponse201Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type CreateTicketResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *Ticket
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers201 the parsed response headers for an HTTP 201 response
-	Headers201 *CreateTicketResponse201Headers
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r CreateTicketResponse) GetJSON201() *Ticket {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CreateTicketResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16729,75 +15192,18 @@ func (r CreateTicketResponse) ContentType() string {
 	return ""
 }
 
-// CreateTokenResponse201Headers the declared response headers of an HTTP 201 response for CreateToken
-type CreateTokenResponse201Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type CreateTokenResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *Token
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers201 the parsed response headers for an HTTP 201 response
-	Headers201 *CreateTokenResponse201Headers
 }
 
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r CreateTokenResponse) GetJSON201() *Token {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CreateTokenResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16834,54 +15240,18 @@ func (r CreateTokenResponse) ContentType() string {
 	return ""
 }
 
-// ListTopicsResponse200Headers the declared response headers of an HTTP 200 response for ListTopics
-type ListTopicsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListTopicsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *TopicList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListTopicsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListTopicsResponse) GetJSON200() *TopicList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListTopicsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListTopicsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListTopicsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListTopicsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -16918,82 +15288,11 @@ func (r ListTopicsResponse) ContentType() string {
 	return ""
 }
 
-// DeleteTopicResponse204Headers the declared response headers of an HTTP 204 response for DeleteTopic
-type DeleteTopicResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type DeleteTopicResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers204 the parsed response headers for an HTTP 204 response
-	Headers204 *DeleteTopicResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r DeleteTopicResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17032,9 +15331,7 @@ func (r DeleteTopicResponse) ContentType() string {
 
 // GetTopicResponse200Headers the declared response headers of an HTTP 200 response for GetTopic
 type GetTopicResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type GetTopicResponse struct {
@@ -17042,20 +15339,6 @@ type GetTopicResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Topic
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -17065,41 +15348,6 @@ type GetTopicResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetTopicResponse) GetJSON200() *Topic {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17138,9 +15386,7 @@ func (r GetTopicResponse) ContentType() string {
 
 // AlterTopicResponse200Headers the declared response headers of an HTTP 200 response for AlterTopic
 type AlterTopicResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type AlterTopicResponse struct {
@@ -17148,32 +15394,6 @@ type AlterTopicResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Topic
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -17183,71 +15403,6 @@ type AlterTopicResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AlterTopicResponse) GetJSON200() *Topic {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r AlterTopicResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17286,16 +15441,12 @@ func (r AlterTopicResponse) ContentType() string {
 
 // CreateTopicResponse200Headers the declared response headers of an HTTP 200 response for CreateTopic
 type CreateTopicResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 // CreateTopicResponse201Headers the declared response headers of an HTTP 201 response for CreateTopic
 type CreateTopicResponse201Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type CreateTopicResponse struct {
@@ -17305,26 +15456,6 @@ type CreateTopicResponse struct {
 	JSON200 *Topic
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *Topic
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -17341,56 +15472,6 @@ func (r CreateTopicResponse) GetJSON200() *Topic {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r CreateTopicResponse) GetJSON201() *Topic {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r CreateTopicResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17431,24 +15512,18 @@ func (r CreateTopicResponse) ContentType() string {
 type ProduceBatchResponse200Headers struct {
 	IdempotencyReplayed *string
 	RecordSlot          *string
-	RequestId           string
-	SynodBroker         string
 	SynodLeader         *string
 }
 
 // ProduceBatchResponse201Headers the declared response headers of an HTTP 201 response for ProduceBatch
 type ProduceBatchResponse201Headers struct {
 	RecordSlot  *string
-	RequestId   string
-	SynodBroker string
 	SynodLeader *string
 }
 
 // ProduceBatchResponse307Headers the declared response headers of an HTTP 307 response for ProduceBatch
 type ProduceBatchResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type ProduceBatchResponse struct {
@@ -17458,34 +15533,6 @@ type ProduceBatchResponse struct {
 	JSON200 *BatchReceipt
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *BatchReceipt
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
-	// ApplicationproblemJSON507 the response for an HTTP 507 `application/problem+json` response
-	ApplicationproblemJSON507 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -17504,76 +15551,6 @@ func (r ProduceBatchResponse) GetJSON200() *BatchReceipt {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r ProduceBatchResponse) GetJSON201() *BatchReceipt {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
-}
-
-// GetApplicationproblemJSON507 returns the response for an HTTP 507 `application/problem+json` response
-func (r ProduceBatchResponse) GetApplicationproblemJSON507() *Problem {
-	return r.ApplicationproblemJSON507
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17610,91 +15587,18 @@ func (r ProduceBatchResponse) ContentType() string {
 	return ""
 }
 
-// FollowEventsResponse200Headers the declared response headers of an HTTP 200 response for FollowEvents
-type FollowEventsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 // FollowEventsResponse307Headers the declared response headers of an HTTP 307 response for FollowEvents
 type FollowEventsResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type FollowEventsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *FollowEventsResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *FollowEventsResponse307Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r FollowEventsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17731,82 +15635,18 @@ func (r FollowEventsResponse) ContentType() string {
 	return ""
 }
 
-// ListTopicGroupsResponse200Headers the declared response headers of an HTTP 200 response for ListTopicGroups
-type ListTopicGroupsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListTopicGroupsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListTopicGroupsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListTopicGroupsResponse) GetJSON200() *GroupList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ListTopicGroupsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17843,82 +15683,11 @@ func (r ListTopicGroupsResponse) ContentType() string {
 	return ""
 }
 
-// DeleteGroupResponse204Headers the declared response headers of an HTTP 204 response for DeleteGroup
-type DeleteGroupResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type DeleteGroupResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers204 the parsed response headers for an HTTP 204 response
-	Headers204 *DeleteGroupResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r DeleteGroupResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -17957,9 +15726,7 @@ func (r DeleteGroupResponse) ContentType() string {
 
 // GetGroupResponse200Headers the declared response headers of an HTTP 200 response for GetGroup
 type GetGroupResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type GetGroupResponse struct {
@@ -17967,22 +15734,6 @@ type GetGroupResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupStatus
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -17992,46 +15743,6 @@ type GetGroupResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetGroupResponse) GetJSON200() *GroupStatus {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r GetGroupResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18070,9 +15781,7 @@ func (r GetGroupResponse) ContentType() string {
 
 // AlterGroupResponse200Headers the declared response headers of an HTTP 200 response for AlterGroup
 type AlterGroupResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type AlterGroupResponse struct {
@@ -18080,30 +15789,6 @@ type AlterGroupResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupInfo
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -18113,66 +15798,6 @@ type AlterGroupResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r AlterGroupResponse) GetJSON200() *GroupInfo {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r AlterGroupResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18211,16 +15836,12 @@ func (r AlterGroupResponse) ContentType() string {
 
 // CreateGroupResponse200Headers the declared response headers of an HTTP 200 response for CreateGroup
 type CreateGroupResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 // CreateGroupResponse201Headers the declared response headers of an HTTP 201 response for CreateGroup
 type CreateGroupResponse201Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type CreateGroupResponse struct {
@@ -18230,32 +15851,6 @@ type CreateGroupResponse struct {
 	JSON200 *GroupInfo
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *GroupInfo
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -18272,71 +15867,6 @@ func (r CreateGroupResponse) GetJSON200() *GroupInfo {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r CreateGroupResponse) GetJSON201() *GroupInfo {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r CreateGroupResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18373,82 +15903,18 @@ func (r CreateGroupResponse) ContentType() string {
 	return ""
 }
 
-// ListGroupErrorsResponse200Headers the declared response headers of an HTTP 200 response for ListGroupErrors
-type ListGroupErrorsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListGroupErrorsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupErrorList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListGroupErrorsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListGroupErrorsResponse) GetJSON200() *GroupErrorList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ListGroupErrorsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18487,8 +15953,6 @@ func (r ListGroupErrorsResponse) ContentType() string {
 
 // FetchRecordsResponse200Headers the declared response headers of an HTTP 200 response for FetchRecords
 type FetchRecordsResponse200Headers struct {
-	RequestId     string
-	SynodBroker   string
 	SynodDelivery *string
 	SynodLeaseMs  *int64
 	SynodLost     *string
@@ -18500,26 +15964,6 @@ type FetchRecordsResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Fetched
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -18529,56 +15973,6 @@ type FetchRecordsResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r FetchRecordsResponse) GetJSON200() *Fetched {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r FetchRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18615,82 +16009,18 @@ func (r FetchRecordsResponse) ContentType() string {
 	return ""
 }
 
-// GetGroupLagResponse200Headers the declared response headers of an HTTP 200 response for GetGroupLag
-type GetGroupLagResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetGroupLagResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupLag
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetGroupLagResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetGroupLagResponse) GetJSON200() *GroupLag {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r GetGroupLagResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18727,75 +16057,11 @@ func (r GetGroupLagResponse) ContentType() string {
 	return ""
 }
 
-// RemoveGroupMemberResponse204Headers the declared response headers of an HTTP 204 response for RemoveGroupMember
-type RemoveGroupMemberResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type RemoveGroupMemberResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers204 the parsed response headers for an HTTP 204 response
-	Headers204 *RemoveGroupMemberResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r RemoveGroupMemberResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18841,9 +16107,7 @@ type FetchNextResponse200Headers struct {
 	RecordPartition     string
 	RecordTimestamp     string
 	RecordTombstone     *string
-	RequestId           string
 	SynodAttempt        int64
-	SynodBroker         string
 	SynodDelivery       string
 	SynodFence          *int64
 	SynodLeaseMs        int64
@@ -18854,91 +16118,19 @@ type FetchNextResponse200Headers struct {
 
 // FetchNextResponse204Headers the declared response headers of an HTTP 204 response for FetchNext
 type FetchNextResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
-	SynodLost   *string
-	SynodWhy    string
+	SynodLost *string
+	SynodWhy  string
 }
 
 type FetchNextResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *FetchNextResponse200Headers
 	// Headers204 the parsed response headers for an HTTP 204 response
 	Headers204 *FetchNextResponse204Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r FetchNextResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -18975,82 +16167,18 @@ func (r FetchNextResponse) ContentType() string {
 	return ""
 }
 
-// ListParkedRecordsResponse200Headers the declared response headers of an HTTP 200 response for ListParkedRecords
-type ListParkedRecordsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListParkedRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *UnfinishedRecordList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListParkedRecordsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListParkedRecordsResponse) GetJSON200() *UnfinishedRecordList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ListParkedRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19087,96 +16215,18 @@ func (r ListParkedRecordsResponse) ContentType() string {
 	return ""
 }
 
-// UnparkRecordsResponse200Headers the declared response headers of an HTTP 200 response for UnparkRecords
-type UnparkRecordsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type UnparkRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Unparked
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *UnparkRecordsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r UnparkRecordsResponse) GetJSON200() *Unparked {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r UnparkRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19213,82 +16263,18 @@ func (r UnparkRecordsResponse) ContentType() string {
 	return ""
 }
 
-// ListGroupRecordsResponse200Headers the declared response headers of an HTTP 200 response for ListGroupRecords
-type ListGroupRecordsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ListGroupRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *UnfinishedRecordList
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ListGroupRecordsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ListGroupRecordsResponse) GetJSON200() *UnfinishedRecordList {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ListGroupRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19325,96 +16311,18 @@ func (r ListGroupRecordsResponse) ContentType() string {
 	return ""
 }
 
-// ChangeGroupRecordsResponse200Headers the declared response headers of an HTTP 200 response for ChangeGroupRecords
-type ChangeGroupRecordsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type ChangeGroupRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *RecordsChanged
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ChangeGroupRecordsResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ChangeGroupRecordsResponse) GetJSON200() *RecordsChanged {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19453,9 +16361,7 @@ func (r ChangeGroupRecordsResponse) ContentType() string {
 
 // SeekGroupResponse200Headers the declared response headers of an HTTP 200 response for SeekGroup
 type SeekGroupResponse200Headers struct {
-	ETag        string
-	RequestId   string
-	SynodBroker string
+	ETag string
 }
 
 type SeekGroupResponse struct {
@@ -19463,30 +16369,6 @@ type SeekGroupResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *GroupSeekResult
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -19496,66 +16378,6 @@ type SeekGroupResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r SeekGroupResponse) GetJSON200() *GroupSeekResult {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r SeekGroupResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19592,96 +16414,18 @@ func (r SeekGroupResponse) ContentType() string {
 	return ""
 }
 
-// SettleDeliveryResponse200Headers the declared response headers of an HTTP 200 response for SettleDelivery
-type SettleDeliveryResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type SettleDeliveryResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Settled
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *SettleDeliveryResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r SettleDeliveryResponse) GetJSON200() *Settled {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r SettleDeliveryResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19718,75 +16462,18 @@ func (r SettleDeliveryResponse) ContentType() string {
 	return ""
 }
 
-// GetHistogramResponse200Headers the declared response headers of an HTTP 200 response for GetHistogram
-type GetHistogramResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetHistogramResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Histogram
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetHistogramResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetHistogramResponse) GetJSON200() *Histogram {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetHistogramResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19823,126 +16510,18 @@ func (r GetHistogramResponse) ContentType() string {
 	return ""
 }
 
-// IngestRecordsResponse200Headers the declared response headers of an HTTP 200 response for IngestRecords
-type IngestRecordsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 // IngestRecordsResponse307Headers the declared response headers of an HTTP 307 response for IngestRecords
 type IngestRecordsResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type IngestRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
-	// ApplicationproblemJSON507 the response for an HTTP 507 `application/problem+json` response
-	ApplicationproblemJSON507 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *IngestRecordsResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *IngestRecordsResponse307Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
-}
-
-// GetApplicationproblemJSON507 returns the response for an HTTP 507 `application/problem+json` response
-func (r IngestRecordsResponse) GetApplicationproblemJSON507() *Problem {
-	return r.ApplicationproblemJSON507
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19979,103 +16558,18 @@ func (r IngestRecordsResponse) ContentType() string {
 	return ""
 }
 
-// MoveLeaderResponse202Headers the declared response headers of an HTTP 202 response for MoveLeader
-type MoveLeaderResponse202Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type MoveLeaderResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *LeaderMove
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers202 the parsed response headers for an HTTP 202 response
-	Headers202 *MoveLeaderResponse202Headers
 }
 
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
 func (r MoveLeaderResponse) GetJSON202() *LeaderMove {
 	return r.JSON202
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r MoveLeaderResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20112,17 +16606,9 @@ func (r MoveLeaderResponse) ContentType() string {
 	return ""
 }
 
-// GetOffsetsResponse200Headers the declared response headers of an HTTP 200 response for GetOffsets
-type GetOffsetsResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 // GetOffsetsResponse307Headers the declared response headers of an HTTP 307 response for GetOffsets
 type GetOffsetsResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type GetOffsetsResponse struct {
@@ -20130,26 +16616,8 @@ type GetOffsetsResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Offsets
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetOffsetsResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *GetOffsetsResponse307Headers
 }
@@ -20157,46 +16625,6 @@ type GetOffsetsResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetOffsetsResponse) GetJSON200() *Offsets {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r GetOffsetsResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20233,75 +16661,18 @@ func (r GetOffsetsResponse) ContentType() string {
 	return ""
 }
 
-// GetPaxosResponse200Headers the declared response headers of an HTTP 200 response for GetPaxos
-type GetPaxosResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type GetPaxosResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Paxos
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetPaxosResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetPaxosResponse) GetJSON200() *Paxos {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r GetPaxosResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20338,68 +16709,11 @@ func (r GetPaxosResponse) ContentType() string {
 	return ""
 }
 
-// FollowPaxosResponse200Headers the declared response headers of an HTTP 200 response for FollowPaxos
-type FollowPaxosResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type FollowPaxosResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *FollowPaxosResponse200Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r FollowPaxosResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20440,23 +16754,17 @@ func (r FollowPaxosResponse) ContentType() string {
 type ReadPageResponse200Headers struct {
 	CacheControl *string
 	ETag         *string
-	RequestId    string
-	SynodBroker  string
 }
 
 // ReadPageResponse304Headers the declared response headers of an HTTP 304 response for ReadPage
 type ReadPageResponse304Headers struct {
 	CacheControl *string
 	ETag         *string
-	RequestId    string
-	SynodBroker  string
 }
 
 // ReadPageResponse307Headers the declared response headers of an HTTP 307 response for ReadPage
 type ReadPageResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type ReadPageResponse struct {
@@ -20464,24 +16772,6 @@ type ReadPageResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Page
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -20495,51 +16785,6 @@ type ReadPageResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ReadPageResponse) GetJSON200() *Page {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ReadPageResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20588,54 +16833,28 @@ type ReadRecordResponse200Headers struct {
 	RecordPartition     string
 	RecordSlot          *string
 	RecordTimestamp     string
-	RequestId           string
-	SynodBroker         string
 }
 
 // ReadRecordResponse204Headers the declared response headers of an HTTP 204 response for ReadRecord
 type ReadRecordResponse204Headers struct {
 	RecordBallot *string
 	RecordSlot   *string
-	RequestId    string
-	SynodBroker  string
 }
 
 // ReadRecordResponse304Headers the declared response headers of an HTTP 304 response for ReadRecord
 type ReadRecordResponse304Headers struct {
 	CacheControl *string
 	ETag         *string
-	RequestId    string
-	SynodBroker  string
 }
 
 // ReadRecordResponse307Headers the declared response headers of an HTTP 307 response for ReadRecord
 type ReadRecordResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type ReadRecordResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -20646,51 +16865,6 @@ type ReadRecordResponse struct {
 	Headers304 *ReadRecordResponse304Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *ReadRecordResponse307Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ReadRecordResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20729,9 +16903,7 @@ func (r ReadRecordResponse) ContentType() string {
 
 // MoveReplicasResponse202Headers the declared response headers of an HTTP 202 response for MoveReplicas
 type MoveReplicasResponse202Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type MoveReplicasResponse struct {
@@ -20739,30 +16911,6 @@ type MoveReplicasResponse struct {
 	HTTPResponse *http.Response
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Operation
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers202 the parsed response headers for an HTTP 202 response
@@ -20772,66 +16920,6 @@ type MoveReplicasResponse struct {
 // GetJSON202 returns the response for an HTTP 202 `application/json` response
 func (r MoveReplicasResponse) GetJSON202() *Operation {
 	return r.JSON202
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r MoveReplicasResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -20868,103 +16956,18 @@ func (r MoveReplicasResponse) ContentType() string {
 	return ""
 }
 
-// TrimPartitionResponse200Headers the declared response headers of an HTTP 200 response for TrimPartition
-type TrimPartitionResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type TrimPartitionResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Trimmed
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *TrimPartitionResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r TrimPartitionResponse) GetJSON200() *Trimmed {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r TrimPartitionResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21001,17 +17004,9 @@ func (r TrimPartitionResponse) ContentType() string {
 	return ""
 }
 
-// ReadTopicResponse200Headers the declared response headers of an HTTP 200 response for ReadTopic
-type ReadTopicResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 // ReadTopicResponse307Headers the declared response headers of an HTTP 307 response for ReadTopic
 type ReadTopicResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type ReadTopicResponse struct {
@@ -21019,28 +17014,8 @@ type ReadTopicResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *TopicPage
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *ReadTopicResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *ReadTopicResponse307Headers
 }
@@ -21048,51 +17023,6 @@ type ReadTopicResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r ReadTopicResponse) GetJSON200() *TopicPage {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ReadTopicResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21133,24 +17063,18 @@ func (r ReadTopicResponse) ContentType() string {
 type ProduceRecordResponse200Headers struct {
 	IdempotencyReplayed *string
 	RecordSlot          *string
-	RequestId           string
-	SynodBroker         string
 	SynodLeader         *string
 }
 
 // ProduceRecordResponse201Headers the declared response headers of an HTTP 201 response for ProduceRecord
 type ProduceRecordResponse201Headers struct {
 	RecordSlot  *string
-	RequestId   string
-	SynodBroker string
 	SynodLeader *string
 }
 
 // ProduceRecordResponse307Headers the declared response headers of an HTTP 307 response for ProduceRecord
 type ProduceRecordResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type ProduceRecordResponse struct {
@@ -21160,34 +17084,6 @@ type ProduceRecordResponse struct {
 	JSON200 *Receipt
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *Receipt
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
-	ApplicationproblemJSON409 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
-	ApplicationproblemJSON412 *Problem
-	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
-	ApplicationproblemJSON413 *Problem
-	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
-	ApplicationproblemJSON415 *Problem
-	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
-	ApplicationproblemJSON422 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
-	// ApplicationproblemJSON507 the response for an HTTP 507 `application/problem+json` response
-	ApplicationproblemJSON507 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -21206,76 +17102,6 @@ func (r ProduceRecordResponse) GetJSON200() *Receipt {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r ProduceRecordResponse) GetJSON201() *Receipt {
 	return r.JSON201
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON409() *Problem {
-	return r.ApplicationproblemJSON409
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON412() *Problem {
-	return r.ApplicationproblemJSON412
-}
-
-// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON413() *Problem {
-	return r.ApplicationproblemJSON413
-}
-
-// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON415() *Problem {
-	return r.ApplicationproblemJSON415
-}
-
-// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON422() *Problem {
-	return r.ApplicationproblemJSON422
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
-}
-
-// GetApplicationproblemJSON507 returns the response for an HTTP 507 `application/problem+json` response
-func (r ProduceRecordResponse) GetApplicationproblemJSON507() *Problem {
-	return r.ApplicationproblemJSON507
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21312,91 +17138,18 @@ func (r ProduceRecordResponse) ContentType() string {
 	return ""
 }
 
-// StreamTopicResponse200Headers the declared response headers of an HTTP 200 response for StreamTopic
-type StreamTopicResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 // StreamTopicResponse307Headers the declared response headers of an HTTP 307 response for StreamTopic
 type StreamTopicResponse307Headers struct {
-	Location    string
-	RequestId   string
-	SynodBroker string
+	Location string
 }
 
 type StreamTopicResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
-	ApplicationproblemJSON404 *Problem
-	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
-	ApplicationproblemJSON410 *Problem
-	// ApplicationproblemJSON416 the response for an HTTP 416 `application/problem+json` response
-	ApplicationproblemJSON416 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
-	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
-	ApplicationproblemJSON504 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *StreamTopicResponse200Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *StreamTopicResponse307Headers
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON404() *Problem {
-	return r.ApplicationproblemJSON404
-}
-
-// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON410() *Problem {
-	return r.ApplicationproblemJSON410
-}
-
-// GetApplicationproblemJSON416 returns the response for an HTTP 416 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON416() *Problem {
-	return r.ApplicationproblemJSON416
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
-}
-
-// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
-func (r StreamTopicResponse) GetApplicationproblemJSON504() *Problem {
-	return r.ApplicationproblemJSON504
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21433,61 +17186,18 @@ func (r StreamTopicResponse) ContentType() string {
 	return ""
 }
 
-// WhoAmIResponse200Headers the declared response headers of an HTTP 200 response for WhoAmI
-type WhoAmIResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
-}
-
 type WhoAmIResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Caller
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
-	ApplicationproblemJSON401 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
-	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
-	ApplicationproblemJSON429 *Problem
-	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
-	ApplicationproblemJSON503 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *WhoAmIResponse200Headers
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r WhoAmIResponse) GetJSON200() *Caller {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r WhoAmIResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
-func (r WhoAmIResponse) GetApplicationproblemJSON401() *Problem {
-	return r.ApplicationproblemJSON401
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r WhoAmIResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
-}
-
-// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
-func (r WhoAmIResponse) GetApplicationproblemJSON429() *Problem {
-	return r.ApplicationproblemJSON429
-}
-
-// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
-func (r WhoAmIResponse) GetApplicationproblemJSON503() *Problem {
-	return r.ApplicationproblemJSON503
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -21526,15 +17236,11 @@ func (r WhoAmIResponse) ContentType() string {
 
 // GetWritableResponse200Headers the declared response headers of an HTTP 200 response for GetWritable
 type GetWritableResponse200Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
 // GetWritableResponse503Headers the declared response headers of an HTTP 503 response for GetWritable
 type GetWritableResponse503Headers struct {
-	RequestId    string
-	SynodBroker  string
 	SynodCluster string
 }
 
@@ -21543,10 +17249,6 @@ type GetWritableResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *Health
-	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
-	ApplicationproblemJSON400 *Problem
-	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
-	ApplicationproblemJSON403 *Problem
 	// JSON503 the response for an HTTP 503 `application/json` response
 	JSON503 *Health
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -21560,16 +17262,6 @@ type GetWritableResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r GetWritableResponse) GetJSON200() *Health {
 	return r.JSON200
-}
-
-// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
-func (r GetWritableResponse) GetApplicationproblemJSON400() *Problem {
-	return r.ApplicationproblemJSON400
-}
-
-// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
-func (r GetWritableResponse) GetApplicationproblemJSON403() *Problem {
-	return r.ApplicationproblemJSON403
 }
 
 // GetJSON503 returns the response for an HTTP 503 `application/json` response
@@ -21708,7 +17400,7 @@ func (c *ClientWithResponses) ListBrokersWithResponse(ctx context.Context, reqEd
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
-func (c *ClientWithResponses) RemoveBrokerWithResponse(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*RemoveBrokerResponse, error) {
+func (c *ClientWithResponses) RemoveBrokerWithResponse(ctx context.Context, broker BrokerPath, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*RemoveBrokerResponse, error) {
 	rsp, err := c.RemoveBroker(ctx, broker, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21723,7 +17415,7 @@ func (c *ClientWithResponses) RemoveBrokerWithResponse(ctx context.Context, brok
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
-func (c *ClientWithResponses) GetBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*GetBrokerResponse, error) {
+func (c *ClientWithResponses) GetBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*GetBrokerResponse, error) {
 	rsp, err := c.GetBroker(ctx, broker, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21738,7 +17430,7 @@ func (c *ClientWithResponses) GetBrokerWithResponse(ctx context.Context, broker 
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
-func (c *ClientWithResponses) UndrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*UndrainBrokerResponse, error) {
+func (c *ClientWithResponses) UndrainBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*UndrainBrokerResponse, error) {
 	rsp, err := c.UndrainBroker(ctx, broker, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21753,7 +17445,7 @@ func (c *ClientWithResponses) UndrainBrokerWithResponse(ctx context.Context, bro
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
-func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error) {
+func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error) {
 	rsp, err := c.DrainBroker(ctx, broker, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21768,7 +17460,7 @@ func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broke
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
-func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error) {
+func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error) {
 	rsp, err := c.KillBroker(ctx, broker, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21783,7 +17475,7 @@ func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
-func (c *ClientWithResponses) CheckBrokerStopWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error) {
+func (c *ClientWithResponses) CheckBrokerStopWithResponse(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error) {
 	rsp, err := c.CheckBrokerStop(ctx, broker, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21978,7 +17670,7 @@ func (c *ClientWithResponses) ListIssuersWithResponse(ctx context.Context, reqEd
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
-func (c *ClientWithResponses) DeleteIssuerWithResponse(ctx context.Context, issuer string, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*DeleteIssuerResponse, error) {
+func (c *ClientWithResponses) DeleteIssuerWithResponse(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*DeleteIssuerResponse, error) {
 	rsp, err := c.DeleteIssuer(ctx, issuer, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -21993,7 +17685,7 @@ func (c *ClientWithResponses) DeleteIssuerWithResponse(ctx context.Context, issu
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/issuers/{issuer} (the `GetIssuer` operationId).
-func (c *ClientWithResponses) GetIssuerWithResponse(ctx context.Context, issuer string, reqEditors ...RequestEditorFn) (*GetIssuerResponse, error) {
+func (c *ClientWithResponses) GetIssuerWithResponse(ctx context.Context, issuer IssuerPath, reqEditors ...RequestEditorFn) (*GetIssuerResponse, error) {
 	rsp, err := c.GetIssuer(ctx, issuer, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22008,7 +17700,7 @@ func (c *ClientWithResponses) GetIssuerWithResponse(ctx context.Context, issuer 
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-func (c *ClientWithResponses) PutIssuerWithBodyWithResponse(ctx context.Context, issuer string, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error) {
+func (c *ClientWithResponses) PutIssuerWithBodyWithResponse(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error) {
 	rsp, err := c.PutIssuerWithBody(ctx, issuer, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22023,7 +17715,7 @@ func (c *ClientWithResponses) PutIssuerWithBodyWithResponse(ctx context.Context,
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/issuers/{issuer} (the `PutIssuer` operationId).
-func (c *ClientWithResponses) PutIssuerWithResponse(ctx context.Context, issuer string, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error) {
+func (c *ClientWithResponses) PutIssuerWithResponse(ctx context.Context, issuer IssuerPath, params *PutIssuerParams, body PutIssuerJSONRequestBody, reqEditors ...RequestEditorFn) (*PutIssuerResponse, error) {
 	rsp, err := c.PutIssuer(ctx, issuer, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22083,7 +17775,7 @@ func (c *ClientWithResponses) CreateKeyWithResponse(ctx context.Context, body Cr
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
+func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
 	rsp, err := c.RevokeKey(ctx, key, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22098,7 +17790,7 @@ func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key str
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
+func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
 	rsp, err := c.GetKey(ctx, key, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22113,7 +17805,7 @@ func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key string
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
 	rsp, err := c.AlterKeyWithBody(ctx, key, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22128,7 +17820,7 @@ func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, 
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
 	rsp, err := c.AlterKeyWithApplicationMergePatchPlusJSONBody(ctx, key, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22188,7 +17880,7 @@ func (c *ClientWithResponses) ListOperationsWithResponse(ctx context.Context, pa
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
-func (c *ClientWithResponses) GetOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*GetOperationResponse, error) {
+func (c *ClientWithResponses) GetOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*GetOperationResponse, error) {
 	rsp, err := c.GetOperation(ctx, operation, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22203,7 +17895,7 @@ func (c *ClientWithResponses) GetOperationWithResponse(ctx context.Context, oper
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
-func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error) {
+func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error) {
 	rsp, err := c.CancelOperation(ctx, operation, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22308,7 +18000,7 @@ func (c *ClientWithResponses) ListTopicsWithResponse(ctx context.Context, params
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
-func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*DeleteTopicResponse, error) {
+func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic TopicPath, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*DeleteTopicResponse, error) {
 	rsp, err := c.DeleteTopic(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22323,7 +18015,7 @@ func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
-func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error) {
+func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic TopicPath, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error) {
 	rsp, err := c.GetTopic(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22338,7 +18030,7 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic st
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
+func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
 	rsp, err := c.AlterTopicWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22353,7 +18045,7 @@ func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
-func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic string, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
+func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, params *AlterTopicParams, body AlterTopicApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error) {
 	rsp, err := c.AlterTopicWithApplicationMergePatchPlusJSONBody(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22368,7 +18060,7 @@ func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWit
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Context, topic string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
+func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
 	rsp, err := c.CreateTopicWithBody(ctx, topic, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22383,7 +18075,7 @@ func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Contex
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic} (the `CreateTopic` operationId).
-func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic string, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
+func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic TopicPath, body CreateTopicJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTopicResponse, error) {
 	rsp, err := c.CreateTopic(ctx, topic, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22398,7 +18090,7 @@ func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Context, topic string, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error) {
+func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error) {
 	rsp, err := c.ProduceBatchWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22413,7 +18105,7 @@ func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Conte
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
-func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topic string, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error) {
+func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error) {
 	rsp, err := c.ProduceBatch(ctx, topic, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22428,7 +18120,7 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
-func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error) {
+func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error) {
 	rsp, err := c.FollowEvents(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22443,7 +18135,7 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
-func (c *ClientWithResponses) ListTopicGroupsWithResponse(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error) {
+func (c *ClientWithResponses) ListTopicGroupsWithResponse(ctx context.Context, topic TopicPath, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*ListTopicGroupsResponse, error) {
 	rsp, err := c.ListTopicGroups(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22458,7 +18150,7 @@ func (c *ClientWithResponses) ListTopicGroupsWithResponse(ctx context.Context, t
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
-func (c *ClientWithResponses) DeleteGroupWithResponse(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*DeleteGroupResponse, error) {
+func (c *ClientWithResponses) DeleteGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*DeleteGroupResponse, error) {
 	rsp, err := c.DeleteGroup(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22473,7 +18165,7 @@ func (c *ClientWithResponses) DeleteGroupWithResponse(ctx context.Context, topic
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
-func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupResponse, error) {
+func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupResponse, error) {
 	rsp, err := c.GetGroup(ctx, topic, group, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22488,7 +18180,7 @@ func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, topic st
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *ClientWithResponses) AlterGroupWithBodyWithResponse(ctx context.Context, topic string, group string, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
+func (c *ClientWithResponses) AlterGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
 	rsp, err := c.AlterGroupWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22503,7 +18195,7 @@ func (c *ClientWithResponses) AlterGroupWithBodyWithResponse(ctx context.Context
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/topics/{topic}/groups/{group} (the `AlterGroup` operationId).
-func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic string, group string, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
+func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *AlterGroupParams, body AlterGroupApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterGroupResponse, error) {
 	rsp, err := c.AlterGroupWithApplicationMergePatchPlusJSONBody(ctx, topic, group, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22518,7 +18210,7 @@ func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWit
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
+func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
 	rsp, err := c.CreateGroupWithBody(ctx, topic, group, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22533,7 +18225,7 @@ func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Contex
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
-func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
+func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error) {
 	rsp, err := c.CreateGroup(ctx, topic, group, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22548,7 +18240,7 @@ func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
-func (c *ClientWithResponses) ListGroupErrorsWithResponse(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error) {
+func (c *ClientWithResponses) ListGroupErrorsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error) {
 	rsp, err := c.ListGroupErrors(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22563,7 +18255,7 @@ func (c *ClientWithResponses) ListGroupErrorsWithResponse(ctx context.Context, t
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
-func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error) {
+func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error) {
 	rsp, err := c.FetchRecords(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22578,7 +18270,7 @@ func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topi
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
-func (c *ClientWithResponses) GetGroupLagWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error) {
+func (c *ClientWithResponses) GetGroupLagWithResponse(ctx context.Context, topic TopicPath, group GroupPath, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error) {
 	rsp, err := c.GetGroupLag(ctx, topic, group, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22593,7 +18285,7 @@ func (c *ClientWithResponses) GetGroupLagWithResponse(ctx context.Context, topic
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
-func (c *ClientWithResponses) RemoveGroupMemberWithResponse(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*RemoveGroupMemberResponse, error) {
+func (c *ClientWithResponses) RemoveGroupMemberWithResponse(ctx context.Context, topic TopicPath, group GroupPath, member string, reqEditors ...RequestEditorFn) (*RemoveGroupMemberResponse, error) {
 	rsp, err := c.RemoveGroupMember(ctx, topic, group, member, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22608,7 +18300,7 @@ func (c *ClientWithResponses) RemoveGroupMemberWithResponse(ctx context.Context,
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
-func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error) {
+func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error) {
 	rsp, err := c.FetchNext(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22623,7 +18315,7 @@ func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic s
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
-func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error) {
+func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*ListParkedRecordsResponse, error) {
 	rsp, err := c.ListParkedRecords(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22638,7 +18330,7 @@ func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context,
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
+func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
 	rsp, err := c.UnparkRecordsWithBody(ctx, topic, group, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22653,7 +18345,7 @@ func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Cont
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
-func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
+func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error) {
 	rsp, err := c.UnparkRecords(ctx, topic, group, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22668,7 +18360,7 @@ func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, top
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
-func (c *ClientWithResponses) ListGroupRecordsWithResponse(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error) {
+func (c *ClientWithResponses) ListGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error) {
 	rsp, err := c.ListGroupRecords(ctx, topic, group, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22683,7 +18375,7 @@ func (c *ClientWithResponses) ListGroupRecordsWithResponse(ctx context.Context, 
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
 	rsp, err := c.ChangeGroupRecordsWithBody(ctx, topic, group, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22698,7 +18390,7 @@ func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
-func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
 	rsp, err := c.ChangeGroupRecords(ctx, topic, group, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22713,7 +18405,7 @@ func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-func (c *ClientWithResponses) SeekGroupWithBodyWithResponse(ctx context.Context, topic string, group string, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error) {
+func (c *ClientWithResponses) SeekGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error) {
 	rsp, err := c.SeekGroupWithBody(ctx, topic, group, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22728,7 +18420,7 @@ func (c *ClientWithResponses) SeekGroupWithBodyWithResponse(ctx context.Context,
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/seek (the `SeekGroup` operationId).
-func (c *ClientWithResponses) SeekGroupWithResponse(ctx context.Context, topic string, group string, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error) {
+func (c *ClientWithResponses) SeekGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, params *SeekGroupParams, body SeekGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*SeekGroupResponse, error) {
 	rsp, err := c.SeekGroup(ctx, topic, group, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22743,7 +18435,7 @@ func (c *ClientWithResponses) SeekGroupWithResponse(ctx context.Context, topic s
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-func (c *ClientWithResponses) SettleDeliveryWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error) {
+func (c *ClientWithResponses) SettleDeliveryWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error) {
 	rsp, err := c.SettleDeliveryWithBody(ctx, topic, group, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22758,7 +18450,7 @@ func (c *ClientWithResponses) SettleDeliveryWithBodyWithResponse(ctx context.Con
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
-func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error) {
+func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error) {
 	rsp, err := c.SettleDelivery(ctx, topic, group, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22773,7 +18465,7 @@ func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, to
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
-func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error) {
+func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topic TopicPath, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error) {
 	rsp, err := c.GetHistogram(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22788,7 +18480,7 @@ func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topi
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
-func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error) {
+func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error) {
 	rsp, err := c.IngestRecordsWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22803,7 +18495,7 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-func (c *ClientWithResponses) MoveLeaderWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error) {
+func (c *ClientWithResponses) MoveLeaderWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error) {
 	rsp, err := c.MoveLeaderWithBody(ctx, topic, partition, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22818,7 +18510,7 @@ func (c *ClientWithResponses) MoveLeaderWithBodyWithResponse(ctx context.Context
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
-func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error) {
+func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error) {
 	rsp, err := c.MoveLeader(ctx, topic, partition, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22833,7 +18525,7 @@ func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic 
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
-func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error) {
+func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error) {
 	rsp, err := c.GetOffsets(ctx, topic, partition, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22848,7 +18540,7 @@ func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic 
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
-func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error) {
+func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error) {
 	rsp, err := c.GetPaxos(ctx, topic, partition, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22863,7 +18555,7 @@ func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic st
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
-func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error) {
+func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error) {
 	rsp, err := c.FollowPaxos(ctx, topic, partition, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22878,7 +18570,7 @@ func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
-func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*ReadPageResponse, error) {
+func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*ReadPageResponse, error) {
 	rsp, err := c.ReadPage(ctx, topic, partition, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22893,7 +18585,7 @@ func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic st
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
-func (c *ClientWithResponses) ReadRecordWithResponse(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*ReadRecordResponse, error) {
+func (c *ClientWithResponses) ReadRecordWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*ReadRecordResponse, error) {
 	rsp, err := c.ReadRecord(ctx, topic, partition, offset, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22908,7 +18600,7 @@ func (c *ClientWithResponses) ReadRecordWithResponse(ctx context.Context, topic 
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-func (c *ClientWithResponses) MoveReplicasWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error) {
+func (c *ClientWithResponses) MoveReplicasWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error) {
 	rsp, err := c.MoveReplicasWithBody(ctx, topic, partition, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22923,7 +18615,7 @@ func (c *ClientWithResponses) MoveReplicasWithBodyWithResponse(ctx context.Conte
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
-func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error) {
+func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error) {
 	rsp, err := c.MoveReplicas(ctx, topic, partition, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22938,7 +18630,7 @@ func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topi
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error) {
+func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error) {
 	rsp, err := c.TrimPartitionWithBody(ctx, topic, partition, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22953,7 +18645,7 @@ func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Cont
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
-func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error) {
+func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error) {
 	rsp, err := c.TrimPartition(ctx, topic, partition, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22968,7 +18660,7 @@ func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, top
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
-func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*ReadTopicResponse, error) {
+func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*ReadTopicResponse, error) {
 	rsp, err := c.ReadTopic(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22983,7 +18675,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic s
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
-func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error) {
+func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error) {
 	rsp, err := c.ProduceRecordWithBody(ctx, topic, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -22998,7 +18690,7 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
-func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error) {
+func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error) {
 	rsp, err := c.StreamTopic(ctx, topic, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -23057,27 +18749,6 @@ func ParseGetProtectedResourceResponse(rsp *http.Response) (*GetProtectedResourc
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23085,26 +18756,6 @@ func ParseGetProtectedResourceResponse(rsp *http.Response) (*GetProtectedResourc
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetProtectedResourceResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -23131,20 +18782,6 @@ func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest Health
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23164,20 +18801,6 @@ func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetLiveResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23188,20 +18811,6 @@ func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetLiveResponse503Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23229,34 +18838,6 @@ func ParseGetMetricsResponse(rsp *http.Response) (*GetMetricsResponse, error) {
 	}
 
 	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23264,26 +18845,6 @@ func ParseGetMetricsResponse(rsp *http.Response) (*GetMetricsResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetMetricsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -23310,20 +18871,6 @@ func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest Health
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23343,20 +18890,6 @@ func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetReadyResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23367,20 +18900,6 @@ func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetReadyResponse503Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23415,20 +18934,6 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest Health
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23448,20 +18953,6 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetStartedResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23472,20 +18963,6 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetStartedResponse503Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -23520,34 +18997,6 @@ func ParseListBrokersResponse(rsp *http.Response) (*ListBrokersResponse, error) 
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23555,26 +19004,6 @@ func ParseListBrokersResponse(rsp *http.Response) (*ListBrokersResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListBrokersResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -23601,69 +19030,6 @@ func ParseRemoveBrokerResponse(rsp *http.Response) (*RemoveBrokerResponse, error
 		}
 		response.JSON202 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23682,20 +19048,6 @@ func ParseRemoveBrokerResponse(rsp *http.Response) (*RemoveBrokerResponse, error
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers202 = &headers
 	}
@@ -23724,41 +19076,6 @@ func ParseGetBrokerResponse(rsp *http.Response) (*GetBrokerResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23766,26 +19083,6 @@ func ParseGetBrokerResponse(rsp *http.Response) (*GetBrokerResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetBrokerResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -23808,62 +19105,6 @@ func ParseUndrainBrokerResponse(rsp *http.Response) (*UndrainBrokerResponse, err
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23871,26 +19112,6 @@ func ParseUndrainBrokerResponse(rsp *http.Response) (*UndrainBrokerResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 204:
-		var headers UndrainBrokerResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers204 = &headers
 	}
 
 	return response, nil
@@ -23917,69 +19138,6 @@ func ParseDrainBrokerResponse(rsp *http.Response) (*DrainBrokerResponse, error) 
 		}
 		response.JSON202 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -23998,20 +19156,6 @@ func ParseDrainBrokerResponse(rsp *http.Response) (*DrainBrokerResponse, error) 
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers202 = &headers
 	}
@@ -24035,41 +19179,6 @@ func ParseKillBrokerResponse(rsp *http.Response) (*KillBrokerResponse, error) {
 	switch {
 	case rsp.StatusCode == 202:
 		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -24104,41 +19213,6 @@ func ParseCheckBrokerStopResponse(rsp *http.Response) (*CheckBrokerStopResponse,
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24146,26 +19220,6 @@ func ParseCheckBrokerStopResponse(rsp *http.Response) (*CheckBrokerStopResponse,
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers CheckBrokerStopResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24192,34 +19246,6 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24227,26 +19253,6 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetClusterResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24273,69 +19279,6 @@ func ParseAlterClusterResponse(rsp *http.Response) (*AlterClusterResponse, error
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24343,26 +19286,6 @@ func ParseAlterClusterResponse(rsp *http.Response) (*AlterClusterResponse, error
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers AlterClusterResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24382,41 +19305,6 @@ func ParseFollowClusterResponse(rsp *http.Response) (*FollowClusterResponse, err
 	}
 
 	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24424,26 +19312,6 @@ func ParseFollowClusterResponse(rsp *http.Response) (*FollowClusterResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers FollowClusterResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24470,34 +19338,6 @@ func ParseGetClusterHealthResponse(rsp *http.Response) (*GetClusterHealthRespons
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24505,26 +19345,6 @@ func ParseGetClusterHealthResponse(rsp *http.Response) (*GetClusterHealthRespons
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetClusterHealthResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24551,55 +19371,6 @@ func ParsePlanRebalanceResponse(rsp *http.Response) (*PlanRebalanceResponse, err
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24607,26 +19378,6 @@ func ParsePlanRebalanceResponse(rsp *http.Response) (*PlanRebalanceResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers PlanRebalanceResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24653,62 +19404,6 @@ func ParseRebalanceResponse(rsp *http.Response) (*RebalanceResponse, error) {
 		}
 		response.JSON202 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24727,20 +19422,6 @@ func ParseRebalanceResponse(rsp *http.Response) (*RebalanceResponse, error) {
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers202 = &headers
 	}
@@ -24769,69 +19450,6 @@ func ParseRecoverClusterResponse(rsp *http.Response) (*RecoverClusterResponse, e
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24839,26 +19457,6 @@ func ParseRecoverClusterResponse(rsp *http.Response) (*RecoverClusterResponse, e
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers RecoverClusterResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -24881,55 +19479,6 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -24937,26 +19486,6 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 204:
-		var headers FinishUpgradeResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers204 = &headers
 	}
 
 	return response, nil
@@ -24983,48 +19512,6 @@ func ParseListGroupsResponse(rsp *http.Response) (*ListGroupsResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25032,26 +19519,6 @@ func ParseListGroupsResponse(rsp *http.Response) (*ListGroupsResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListGroupsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -25078,34 +19545,6 @@ func ParseListIssuersResponse(rsp *http.Response) (*ListIssuersResponse, error) 
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25113,26 +19552,6 @@ func ParseListIssuersResponse(rsp *http.Response) (*ListIssuersResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListIssuersResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -25159,69 +19578,6 @@ func ParseDeleteIssuerResponse(rsp *http.Response) (*DeleteIssuerResponse, error
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25229,26 +19585,6 @@ func ParseDeleteIssuerResponse(rsp *http.Response) (*DeleteIssuerResponse, error
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers DeleteIssuerResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -25275,41 +19611,6 @@ func ParseGetIssuerResponse(rsp *http.Response) (*GetIssuerResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25328,20 +19629,6 @@ func ParseGetIssuerResponse(rsp *http.Response) (*GetIssuerResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -25377,83 +19664,6 @@ func ParsePutIssuerResponse(rsp *http.Response) (*PutIssuerResponse, error) {
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25473,20 +19683,6 @@ func ParsePutIssuerResponse(rsp *http.Response) (*PutIssuerResponse, error) {
 			}
 			headers.ETag = value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers PutIssuerResponse201Headers
@@ -25496,20 +19692,6 @@ func ParsePutIssuerResponse(rsp *http.Response) (*PutIssuerResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers201 = &headers
 	}
@@ -25538,34 +19720,6 @@ func ParseListKeysResponse(rsp *http.Response) (*ListKeysResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25573,26 +19727,6 @@ func ParseListKeysResponse(rsp *http.Response) (*ListKeysResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListKeysResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -25619,76 +19753,6 @@ func ParseCreateKeyResponse(rsp *http.Response) (*CreateKeyResponse, error) {
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25707,20 +19771,6 @@ func ParseCreateKeyResponse(rsp *http.Response) (*CreateKeyResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers201 = &headers
 	}
@@ -25749,76 +19799,6 @@ func ParseRevokeKeyResponse(rsp *http.Response) (*RevokeKeyResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25826,26 +19806,6 @@ func ParseRevokeKeyResponse(rsp *http.Response) (*RevokeKeyResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers RevokeKeyResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -25872,41 +19832,6 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -25925,20 +19850,6 @@ func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -25967,90 +19878,6 @@ func ParseAlterKeyResponse(rsp *http.Response) (*AlterKeyResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26069,20 +19896,6 @@ func ParseAlterKeyResponse(rsp *http.Response) (*AlterKeyResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -26107,41 +19920,6 @@ func ParseLoginResponse(rsp *http.Response) (*LoginResponse, error) {
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26154,26 +19932,12 @@ func ParseLoginResponse(rsp *http.Response) (*LoginResponse, error) {
 	switch {
 	case rsp.StatusCode == 204:
 		var headers LoginResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
 		if values := rsp.Header.Values("Set-Cookie"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Set-Cookie", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			}
 			headers.SetCookie = &value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers204 = &headers
 	}
@@ -26198,27 +19962,6 @@ func ParseLogoutResponse(rsp *http.Response) (*LogoutResponse, error) {
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26231,26 +19974,12 @@ func ParseLogoutResponse(rsp *http.Response) (*LogoutResponse, error) {
 	switch {
 	case rsp.StatusCode == 204:
 		var headers LogoutResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
 		if values := rsp.Header.Values("Set-Cookie"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Set-Cookie", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			}
 			headers.SetCookie = &value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers204 = &headers
 	}
@@ -26279,34 +20008,6 @@ func ParseListOperationsResponse(rsp *http.Response) (*ListOperationsResponse, e
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26314,26 +20015,6 @@ func ParseListOperationsResponse(rsp *http.Response) (*ListOperationsResponse, e
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListOperationsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -26360,55 +20041,6 @@ func ParseGetOperationResponse(rsp *http.Response) (*GetOperationResponse, error
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26416,26 +20048,6 @@ func ParseGetOperationResponse(rsp *http.Response) (*GetOperationResponse, error
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetOperationResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -26462,62 +20074,6 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26525,26 +20081,6 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers CancelOperationResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -26571,34 +20107,6 @@ func ParseGetRatesResponse(rsp *http.Response) (*GetRatesResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26606,26 +20114,6 @@ func ParseGetRatesResponse(rsp *http.Response) (*GetRatesResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetRatesResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -26652,48 +20140,6 @@ func ParseCreateTicketResponse(rsp *http.Response) (*CreateTicketResponse, error
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26701,26 +20147,6 @@ func ParseCreateTicketResponse(rsp *http.Response) (*CreateTicketResponse, error
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 201:
-		var headers CreateTicketResponse201Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers201 = &headers
 	}
 
 	return response, nil
@@ -26747,55 +20173,6 @@ func ParseCreateTokenResponse(rsp *http.Response) (*CreateTokenResponse, error) 
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26803,26 +20180,6 @@ func ParseCreateTokenResponse(rsp *http.Response) (*CreateTokenResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 201:
-		var headers CreateTokenResponse201Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers201 = &headers
 	}
 
 	return response, nil
@@ -26849,34 +20206,6 @@ func ParseListTopicsResponse(rsp *http.Response) (*ListTopicsResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26884,26 +20213,6 @@ func ParseListTopicsResponse(rsp *http.Response) (*ListTopicsResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListTopicsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -26926,69 +20235,6 @@ func ParseDeleteTopicResponse(rsp *http.Response) (*DeleteTopicResponse, error) 
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -26996,26 +20242,6 @@ func ParseDeleteTopicResponse(rsp *http.Response) (*DeleteTopicResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 204:
-		var headers DeleteTopicResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers204 = &headers
 	}
 
 	return response, nil
@@ -27042,55 +20268,6 @@ func ParseGetTopicResponse(rsp *http.Response) (*GetTopicResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27109,20 +20286,6 @@ func ParseGetTopicResponse(rsp *http.Response) (*GetTopicResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -27151,97 +20314,6 @@ func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27260,20 +20332,6 @@ func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -27309,76 +20367,6 @@ func ParseCreateTopicResponse(rsp *http.Response) (*CreateTopicResponse, error) 
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27398,20 +20386,6 @@ func ParseCreateTopicResponse(rsp *http.Response) (*CreateTopicResponse, error) 
 			}
 			headers.ETag = value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers CreateTopicResponse201Headers
@@ -27421,20 +20395,6 @@ func ParseCreateTopicResponse(rsp *http.Response) (*CreateTopicResponse, error) 
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers201 = &headers
 	}
@@ -27473,104 +20433,6 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 507:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON507 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27597,20 +20459,6 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			}
 			headers.RecordSlot = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -27628,20 +20476,6 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			}
 			headers.RecordSlot = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -27658,20 +20492,6 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -27696,69 +20516,6 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27769,23 +20526,6 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 	}
 
 	switch {
-	case rsp.StatusCode == 200:
-		var headers FollowEventsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers FollowEventsResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -27794,20 +20534,6 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -27836,62 +20562,6 @@ func ParseListTopicGroupsResponse(rsp *http.Response) (*ListTopicGroupsResponse,
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -27899,26 +20569,6 @@ func ParseListTopicGroupsResponse(rsp *http.Response) (*ListTopicGroupsResponse,
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListTopicGroupsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -27941,69 +20591,6 @@ func ParseDeleteGroupResponse(rsp *http.Response) (*DeleteGroupResponse, error) 
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28011,26 +20598,6 @@ func ParseDeleteGroupResponse(rsp *http.Response) (*DeleteGroupResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 204:
-		var headers DeleteGroupResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers204 = &headers
 	}
 
 	return response, nil
@@ -28057,62 +20624,6 @@ func ParseGetGroupResponse(rsp *http.Response) (*GetGroupResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28131,20 +20642,6 @@ func ParseGetGroupResponse(rsp *http.Response) (*GetGroupResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -28173,90 +20670,6 @@ func ParseAlterGroupResponse(rsp *http.Response) (*AlterGroupResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28275,20 +20688,6 @@ func ParseAlterGroupResponse(rsp *http.Response) (*AlterGroupResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -28324,97 +20723,6 @@ func ParseCreateGroupResponse(rsp *http.Response) (*CreateGroupResponse, error) 
 		}
 		response.JSON201 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28434,20 +20742,6 @@ func ParseCreateGroupResponse(rsp *http.Response) (*CreateGroupResponse, error) 
 			}
 			headers.ETag = value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers CreateGroupResponse201Headers
@@ -28457,20 +20751,6 @@ func ParseCreateGroupResponse(rsp *http.Response) (*CreateGroupResponse, error) 
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers201 = &headers
 	}
@@ -28499,62 +20779,6 @@ func ParseListGroupErrorsResponse(rsp *http.Response) (*ListGroupErrorsResponse,
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28562,26 +20786,6 @@ func ParseListGroupErrorsResponse(rsp *http.Response) (*ListGroupErrorsResponse,
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListGroupErrorsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -28608,76 +20812,6 @@ func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28690,20 +20824,6 @@ func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error
 	switch {
 	case rsp.StatusCode == 200:
 		var headers FetchRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Delivery"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Delivery", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -28759,62 +20879,6 @@ func ParseGetGroupLagResponse(rsp *http.Response) (*GetGroupLagResponse, error) 
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28822,26 +20886,6 @@ func ParseGetGroupLagResponse(rsp *http.Response) (*GetGroupLagResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetGroupLagResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -28864,62 +20908,6 @@ func ParseRemoveGroupMemberResponse(rsp *http.Response) (*RemoveGroupMemberRespo
 	case rsp.StatusCode == 204:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -28927,26 +20915,6 @@ func ParseRemoveGroupMemberResponse(rsp *http.Response) (*RemoveGroupMemberRespo
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 204:
-		var headers RemoveGroupMemberResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers204 = &headers
 	}
 
 	return response, nil
@@ -28968,76 +20936,6 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 	switch {
 	case rsp.StatusCode == 204:
 		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -29100,26 +20998,12 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 			}
 			headers.RecordTombstone = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
 		if values := rsp.Header.Values("Synod-Attempt"); len(values) > 0 {
 			var value int64
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Attempt", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "integer", Format: "int64"}); err != nil {
 				return nil, err
 			}
 			headers.SynodAttempt = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		if values := rsp.Header.Values("Synod-Delivery"); len(values) > 0 {
 			var value string
@@ -29166,20 +21050,6 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers FetchNextResponse204Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Lost"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Lost", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -29221,62 +21091,6 @@ func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsRespo
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29284,26 +21098,6 @@ func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsRespo
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListParkedRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29330,76 +21124,6 @@ func ParseUnparkRecordsResponse(rsp *http.Response) (*UnparkRecordsResponse, err
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29407,26 +21131,6 @@ func ParseUnparkRecordsResponse(rsp *http.Response) (*UnparkRecordsResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers UnparkRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29453,62 +21157,6 @@ func ParseListGroupRecordsResponse(rsp *http.Response) (*ListGroupRecordsRespons
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29516,26 +21164,6 @@ func ParseListGroupRecordsResponse(rsp *http.Response) (*ListGroupRecordsRespons
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ListGroupRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29562,76 +21190,6 @@ func ParseChangeGroupRecordsResponse(rsp *http.Response) (*ChangeGroupRecordsRes
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29639,26 +21197,6 @@ func ParseChangeGroupRecordsResponse(rsp *http.Response) (*ChangeGroupRecordsRes
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers ChangeGroupRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29685,90 +21223,6 @@ func ParseSeekGroupResponse(rsp *http.Response) (*SeekGroupResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29787,20 +21241,6 @@ func ParseSeekGroupResponse(rsp *http.Response) (*SeekGroupResponse, error) {
 				return nil, err
 			}
 			headers.ETag = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
 	}
@@ -29829,76 +21269,6 @@ func ParseSettleDeliveryResponse(rsp *http.Response) (*SettleDeliveryResponse, e
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -29906,26 +21276,6 @@ func ParseSettleDeliveryResponse(rsp *http.Response) (*SettleDeliveryResponse, e
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers SettleDeliveryResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -29952,55 +21302,6 @@ func ParseGetHistogramResponse(rsp *http.Response) (*GetHistogramResponse, error
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30008,26 +21309,6 @@ func ParseGetHistogramResponse(rsp *http.Response) (*GetHistogramResponse, error
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetHistogramResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -30050,104 +21331,6 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 507:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON507 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30158,23 +21341,6 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 	}
 
 	switch {
-	case rsp.StatusCode == 200:
-		var headers IngestRecordsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers IngestRecordsResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -30183,20 +21349,6 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -30225,83 +21377,6 @@ func ParseMoveLeaderResponse(rsp *http.Response) (*MoveLeaderResponse, error) {
 		}
 		response.JSON202 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30309,26 +21384,6 @@ func ParseMoveLeaderResponse(rsp *http.Response) (*MoveLeaderResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 202:
-		var headers MoveLeaderResponse202Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers202 = &headers
 	}
 
 	return response, nil
@@ -30358,62 +21413,6 @@ func ParseGetOffsetsResponse(rsp *http.Response) (*GetOffsetsResponse, error) {
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30424,23 +21423,6 @@ func ParseGetOffsetsResponse(rsp *http.Response) (*GetOffsetsResponse, error) {
 	}
 
 	switch {
-	case rsp.StatusCode == 200:
-		var headers GetOffsetsResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers GetOffsetsResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -30449,20 +21431,6 @@ func ParseGetOffsetsResponse(rsp *http.Response) (*GetOffsetsResponse, error) {
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -30491,55 +21459,6 @@ func ParseGetPaxosResponse(rsp *http.Response) (*GetPaxosResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30547,26 +21466,6 @@ func ParseGetPaxosResponse(rsp *http.Response) (*GetPaxosResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetPaxosResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -30586,55 +21485,6 @@ func ParseFollowPaxosResponse(rsp *http.Response) (*FollowPaxosResponse, error) 
 	}
 
 	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30642,26 +21492,6 @@ func ParseFollowPaxosResponse(rsp *http.Response) (*FollowPaxosResponse, error) 
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers FollowPaxosResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -30694,69 +21524,6 @@ func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -30783,20 +21550,6 @@ func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 			}
 			headers.ETag = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 304:
 		var headers ReadPageResponse304Headers
@@ -30814,20 +21567,6 @@ func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 			}
 			headers.ETag = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers304 = &headers
 	case rsp.StatusCode == 307:
 		var headers ReadPageResponse307Headers
@@ -30837,20 +21576,6 @@ func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -30880,69 +21605,6 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 
 	case rsp.StatusCode == 307:
 		break // No content-type
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -31026,20 +21688,6 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			}
 			headers.RecordTimestamp = value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers ReadRecordResponse204Headers
@@ -31056,20 +21704,6 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 				return nil, err
 			}
 			headers.RecordSlot = &value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers204 = &headers
 	case rsp.StatusCode == 304:
@@ -31088,20 +21722,6 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			}
 			headers.ETag = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		response.Headers304 = &headers
 	case rsp.StatusCode == 307:
 		var headers ReadRecordResponse307Headers
@@ -31111,20 +21731,6 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -31153,90 +21759,6 @@ func ParseMoveReplicasResponse(rsp *http.Response) (*MoveReplicasResponse, error
 		}
 		response.JSON202 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31255,20 +21777,6 @@ func ParseMoveReplicasResponse(rsp *http.Response) (*MoveReplicasResponse, error
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers202 = &headers
 	}
@@ -31297,83 +21805,6 @@ func ParseTrimPartitionResponse(rsp *http.Response) (*TrimPartitionResponse, err
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31381,26 +21812,6 @@ func ParseTrimPartitionResponse(rsp *http.Response) (*TrimPartitionResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers TrimPartitionResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -31430,69 +21841,6 @@ func ParseReadTopicResponse(rsp *http.Response) (*ReadTopicResponse, error) {
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31503,23 +21851,6 @@ func ParseReadTopicResponse(rsp *http.Response) (*ReadTopicResponse, error) {
 	}
 
 	switch {
-	case rsp.StatusCode == 200:
-		var headers ReadTopicResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers ReadTopicResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -31528,20 +21859,6 @@ func ParseReadTopicResponse(rsp *http.Response) (*ReadTopicResponse, error) {
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -31580,104 +21897,6 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON409 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON412 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON413 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON415 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON422 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 507:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON507 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31704,20 +21923,6 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			}
 			headers.RecordSlot = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -31735,20 +21940,6 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			}
 			headers.RecordSlot = &value
 		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -31765,20 +21956,6 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -31803,69 +21980,6 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 	case rsp.StatusCode == 307:
 		break // No content-type
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON404 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON410 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 416:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON416 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON504 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31876,23 +21990,6 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 	}
 
 	switch {
-	case rsp.StatusCode == 200:
-		var headers StreamTopicResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	case rsp.StatusCode == 307:
 		var headers StreamTopicResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -31901,20 +21998,6 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 				return nil, err
 			}
 			headers.Location = value
-		}
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
 	}
@@ -31943,41 +22026,6 @@ func ParseWhoAmIResponse(rsp *http.Response) (*WhoAmIResponse, error) {
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON401 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON429 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON503 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -31985,26 +22033,6 @@ func ParseWhoAmIResponse(rsp *http.Response) (*WhoAmIResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers WhoAmIResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
-		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -32031,20 +22059,6 @@ func ParseGetWritableResponse(rsp *http.Response) (*GetWritableResponse, error) 
 		}
 		response.JSON200 = &dest
 
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON400 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSON403 = &dest
-
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest Health
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -32064,20 +22078,6 @@ func ParseGetWritableResponse(rsp *http.Response) (*GetWritableResponse, error) 
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetWritableResponse200Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -32088,20 +22088,6 @@ func ParseGetWritableResponse(rsp *http.Response) (*GetWritableResponse, error) 
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetWritableResponse503Headers
-		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RequestId = value
-		}
-		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.SynodBroker = value
-		}
 		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {

@@ -1,7 +1,8 @@
 #!/bin/sh
-# See clients/CONFORMANCE.md. pom.xml pins what is fetched.
+# See clients/CONFORMANCE.md. The cases use the jar. They get a copy, because check.sh may build while they run.
 set -eu
-here=$(cd "$(dirname "$0")" && pwd)
-sh "$here/../tools/java.sh"
-cd "$here/.."
-mvn -q test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath >&2
+cd "$(dirname "$0")/.."
+sh ../toolchain.sh java
+rm -rf .cache
+mvn -B -q package -DskipTests dependency:copy-dependencies -DoutputDirectory=.cache
+cp -R target/synod-client-*.jar target/test-classes .cache

@@ -18,7 +18,7 @@ from synod_client import SynodClient
 async def main(urls: list[str], stub_url: str) -> None:
     async with SynodClient(urls) as client:
         cases = RecordCases(client)
-        await report("create", cases.create)
+        await report("create", lambda: cases.create(urls[0]))
         await report("raw-bytes", cases.raw_bytes)
         await report("batch", cases.batch)
         await report("page", cases.page)

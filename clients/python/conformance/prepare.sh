@@ -1,5 +1,6 @@
 #!/bin/sh
-# See clients/CONFORMANCE.md. What the client needs goes into ../.cache, with the versions that requirements.txt pins.
+# See clients/CONFORMANCE.md. The cases use the built package, and the versions of its dependencies that requirements.txt pins.
 set -eu
-here=$(cd "$(dirname "$0")" && pwd)
-sh "$here/../tools/venv.sh" conformance "$here/requirements.txt"
+cd "$(dirname "$0")/.."
+venv=$(sh tools/venv.sh conformance conformance/requirements.txt)
+"$venv/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --force-reinstall .

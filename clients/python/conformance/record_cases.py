@@ -9,6 +9,9 @@ from talk import same
 
 from synod_client import Credit, NewRecord, Receipt, Record, SynodClient
 from synod_client.frames import RecordsFrame, decode_frame
+from synod_client.generated import Client
+from synod_client.generated.api.topics import get_topic
+from synod_client.generated.models import Topic
 
 TOPIC = "records"
 PARTITIONS = 3
@@ -43,11 +46,15 @@ class RecordCases:
         self._client = client
         self._receipts: Sequence[Receipt] = []
 
-    async def create(self) -> None:
+    async def create(self, url: str) -> None:
         await self._client.create_topic("created", partitions=PARTITIONS)
         await self._client.create_topic("created", partitions=PARTITIONS)
         topic = await self._client.get("/v1/topics/created")
         same((topic["name"], len(topic["partitions"])), ("created", PARTITIONS))
+        async with Client(url) as api:
+            typed = await get_topic.asyncio("created", client=api)
+        assert isinstance(typed, Topic), typed
+        same(len(typed.partitions), PARTITIONS)
 
     async def raw_bytes(self) -> None:
         value = bytes(range(256))

@@ -11,4 +11,4 @@ program)
   shift 2
   ;;
 esac
-PYTHONPATH="$here/../src" PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1 exec "$here/../.cache/conformance/bin/python" "$program" "$@"
+PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1 exec "$here/../.cache/conformance/bin/python" "$program" "$@"

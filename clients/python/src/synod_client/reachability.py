@@ -42,7 +42,9 @@ class Reachability:
 def is_unreachable(error: SynodError) -> bool:
     """Nothing answered, or only a proxy in front of the broker did."""
     return (
-        error.code == "unexpected-response" if isinstance(error, SynodProblem) else isinstance(error, NoResponse)
+        error.code == "unexpected-response"
+        if isinstance(error, SynodProblem)
+        else isinstance(error, NoResponse)
     )
 
 

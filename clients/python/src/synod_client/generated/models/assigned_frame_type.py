@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class AssignedFrameType(StrEnum):
-    ASSIGNED = "assigned"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,9 +1,0 @@
-from enum import StrEnum
-
-
-class BrokerMembership(StrEnum):
-    ACTIVE = "active"
-    DRAINING = "draining"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,9 +1,0 @@
-from enum import StrEnum
-
-
-class FetchRecordsMode(StrEnum):
-    ORDERED = "ordered"
-    QUEUE = "queue"
-
-    def __str__(self) -> str:
-        return str(self.value)

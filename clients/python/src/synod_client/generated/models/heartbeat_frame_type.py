@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class HeartbeatFrameType(StrEnum):
-    HEARTBEAT = "heartbeat"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,9 +1,0 @@
-from enum import StrEnum
-
-
-class ListTopicGroupsSort(StrEnum):
-    NAME = "name"
-    STATE = "state"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class ResetFrameType(StrEnum):
-    RESET = "reset"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class SeekFrameType(StrEnum):
-    SEEK = "seek"
-
-    def __str__(self) -> str:
-        return str(self.value)

@@ -1,9 +1,0 @@
-from enum import StrEnum
-
-
-class SessionGroupAck(StrEnum):
-    AUTO = "auto"
-    MANUAL = "manual"
-
-    def __str__(self) -> str:
-        return str(self.value)

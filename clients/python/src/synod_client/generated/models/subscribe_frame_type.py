@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class SubscribeFrameType(StrEnum):
-    SUBSCRIBE = "subscribe"
-
-    def __str__(self) -> str:
-        return str(self.value)

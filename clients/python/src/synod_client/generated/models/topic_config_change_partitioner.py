@@ -1,9 +1,0 @@
-from enum import StrEnum
-
-
-class TopicConfigChangePartitioner(StrEnum):
-    CRC32 = "crc32"
-    MURMUR2 = "murmur2"
-
-    def __str__(self) -> str:
-        return str(self.value)

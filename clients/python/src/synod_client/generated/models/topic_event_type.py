@@ -1,8 +1,0 @@
-from enum import StrEnum
-
-
-class TopicEventType(StrEnum):
-    TOPIC = "topic"
-
-    def __str__(self) -> str:
-        return str(self.value)
