@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,134 +7,140 @@ import { runAccessCases } from './runner/access-cases.ts'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
 import { runGroupCases } from './runner/group-cases.ts'
-import { isLanguage, LANGUAGES, prepare, type Language } from './runner/languages.ts'
-import { runScript, type ScriptRun } from './runner/run-script.ts'
+import { execute, isLanguage, LANGUAGES, scriptOf, TOOLCHAIN_MISSING, type Language } from './runner/languages.ts'
+import { runScript } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
-const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--only PATTERN] [--access] [--snippets]
-Runs the conformance script of each client, or of those that are named, against three brokers of its own;
-then the programs in their READMEs and in docs/recipes.md, and the snippets of the API reference.
---repeat N: so often, each time with new brokers.
---all-required: a language whose toolchain is not here fails, instead of being named.
---groups: only the cases of consumer groups.
---only PATTERN: only the cases of consumer groups whose names match.
---access: only the cases of keys, tokens, TLS and limits.
---snippets: only the snippets.`
+const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [PART ...] [--only PATTERN] [--repeat N] [--all-required]
+Builds and tests each client, or those that are named. All parts run, unless some are named:
+  --checks    formatting, unit tests, and whether the generated code is up to date
+  --script    the conformance script
+  --groups    the cases of consumer groups
+  --access    the cases of keys, tokens, TLS and limits
+  --examples  examples/, the snippets of the console, and docs/recipes.md
+--only PATTERN: only the group and access cases whose names match.
+--repeat N: runs the script and the cases so often, each time with new brokers.
+--all-required: a language whose toolchain cannot be installed fails, instead of being skipped.`
 
 /** Longer than any case waits for anything, on a busy machine too. */
 const SILENCE_MS = 180_000
+const PARTS = ['checks', 'script', 'groups', 'access', 'examples'] as const
 
-type Parts = Readonly<Record<'script' | 'groups' | 'access', boolean> & { only: RegExp }>
+type Subject = Language | 'examples'
+/** Runs cases against brokers of its own, whose data is in the folder. */
+type Suite = (program: string, folder: string, onCase: (result: CaseResult) => void, only: RegExp) => Promise<void>
 
-interface Row {
-  readonly language: Language
-  readonly text: string
-  readonly isFailed: boolean
-  readonly hasRun: boolean
+const flag = { type: 'boolean', default: false } as const
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    checks: flag,
+    script: flag,
+    groups: flag,
+    access: flag,
+    examples: flag,
+    only: { type: 'string' },
+    repeat: { type: 'string', default: '1' },
+    'all-required': flag,
+  },
+})
+const repeats = Number(options.repeat)
+if (!positionals.every(isLanguage) || !(Number.isInteger(repeats) && repeats > 0)) {
+  console.error(USAGE)
+  process.exit(2)
+}
+const languages = LANGUAGES.filter((language) => positionals.length === 0 || positionals.includes(language))
+const named = PARTS.filter((part) => options[part])
+const parts: readonly (typeof PARTS)[number][] = named.length > 0 ? named : options.only === undefined ? PARTS : ['groups', 'access']
+
+const results = new Map<Subject, CaseResult[]>()
+const skipped = new Map<Subject, string>()
+
+function report(subject: Subject, result: CaseResult): void {
+  results.set(subject, [...(results.get(subject) ?? []), result])
+  const outcome = result.isPassed ? `passed (${Math.round(result.tookMs)} ms)` : `FAILED: ${result.detail}`
+  console.log(`${subject.padEnd(12)}${result.name.padEnd(20)}${outcome}`)
 }
 
-async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      repeat: { type: 'string', default: '1' },
-      'all-required': { type: 'boolean', default: false },
-      groups: { type: 'boolean', default: false },
-      only: { type: 'string' },
-      access: { type: 'boolean', default: false },
-      snippets: { type: 'boolean', default: false },
-    },
-  })
-  const languages = positionals.filter(isLanguage)
-  const repeats = Number(values.repeat)
-  if (languages.length < positionals.length || !(Number.isInteger(repeats) && repeats > 0)) {
-    console.error(USAGE)
-    return 2
-  }
-  const hasGroups = values.groups || values.only !== undefined
-  const isAll = !hasGroups && !values.access && !values.snippets
-  const parts = { script: isAll, groups: isAll || hasGroups, access: isAll || values.access, only: new RegExp(values.only ?? '') }
-  const rows: Row[] = []
-  for (const language of languages.length === 0 ? LANGUAGES : languages)
-    rows.push(await rowOf(language, repeats, values['all-required'], parts))
-  const ready = rows.filter(({ hasRun }) => hasRun).map(({ language }) => language)
-  const documents = [
-    ...(isAll ? ['../system/examples/examples.test.js', ...(ready.includes('python') ? ['recipes.js'] : [])] : []),
-    ...(isAll || values.snippets ? ['../system/examples/snippets.test.js'] : []),
-  ]
-  const documentsPass = runDocuments(ready, documents)
-  console.log('')
-  for (const { language, text } of rows) console.log(`${language.padEnd(12)}${text}`)
-  if (documents.length > 0) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
-  return rows.some(({ isFailed }) => isFailed) || !documentsPass ? 1 : 0
+/** Reports a command like a case. Returns whether it has succeeded. */
+async function step(subject: Subject, name: string, ...command: Parameters<typeof execute>): Promise<boolean> {
+  const startMs = performance.now()
+  const { status, output } = await execute(...command)
+  if (status === TOOLCHAIN_MISSING && !options['all-required']) skipped.set(subject, output.split('\n').at(-1)!)
+  else report(subject, { name, isPassed: status === 0, detail: `It ended with ${String(status)}.\n${output}`, tookMs: performance.now() - startMs })
+  return status === 0
 }
 
-function runDocuments(languages: readonly Language[], files: readonly string[]): boolean {
-  if (languages.length === 0 || files.length === 0) return true
-  const paths = files.map((file) => fileURLToPath(new URL(file, import.meta.url)))
-  const env = { ...process.env, CLIENT_LANGUAGES: languages.join(',') }
-  return spawnSync(process.execPath, ['--test', '--test-reporter=spec', ...paths], { env, stdio: 'inherit' }).status === 0
-}
-
-async function rowOf(language: Language, repeats: number, isRequired: boolean, parts: Parts): Promise<Row> {
-  const prepared = prepare(language)
-  if (prepared.kind !== 'ready') {
-    const isFailed = prepared.kind === 'failed' || isRequired
-    return { language, text: `${isFailed ? 'FAILED' : 'not run'}: ${prepared.sentence}`, isFailed, hasRun: false }
-  }
-  let passedCount = 0
-  let caseCount = 0
-  let faultCount = 0
-  for (let round = 0; round < repeats; round++) {
-    const { cases, faults } = await runRound(language, prepared.program, parts)
-    passedCount += cases.filter(({ isPassed }) => isPassed).length
-    caseCount += cases.length
-    faultCount += faults.length
-  }
-  const isFailed = passedCount < caseCount || faultCount > 0
-  const faultText = faultCount === 0 ? '' : `, ${faultCount} faults of the script`
-  return { language, text: `${passedCount} of ${caseCount} cases passed${faultText}`, isFailed, hasRun: true }
-}
-
-/** Every round has brokers of its own. Their logs are kept when something failed. */
-async function runRound(language: Language, program: string, parts: Parts): Promise<ScriptRun> {
-  const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
-  const onCase = (result: CaseResult): void => say(language, result)
-  const open = parts.script || parts.groups ? await runOnOpenCluster(program, folder, parts, onCase) : { cases: [], faults: [] }
-  const secured = parts.access ? await runAccessCases(program, join(folder, 'access'), onCase) : []
-  const run = { ...open, cases: [...open.cases, ...secured] }
-  for (const fault of run.faults) console.log(`${language.padEnd(12)}${fault}`)
-  const hasFailed = run.faults.length > 0 || run.cases.some(({ isPassed }) => !isPassed)
-  if (hasFailed) console.log(`${language.padEnd(12)}The brokers' logs and data are in ${folder}.`)
-  else rmSync(folder, { recursive: true, force: true })
-  return run
-}
-
-async function runOnOpenCluster(
-  program: string,
-  folder: string,
-  parts: Parts,
-  onCase: (result: CaseResult) => void,
-): Promise<ScriptRun> {
+const runScriptCases: Suite = async (program, folder, onCase) => {
   const cluster = await ConformanceCluster.start(folder)
   const stub = await startStubBroker()
   try {
     const command = ['sh', program, cluster.urls.join(','), stub.url] as const
-    const run = parts.script ? await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS, onCase }) : { cases: [], faults: [] }
-    return { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase, parts.only))] }
+    const { cases, faults } = await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS })
+    cases.forEach(onCase)
+    for (const detail of faults) onCase({ name: 'script', isPassed: false, detail, tookMs: 0 })
   } finally {
     stub.stop()
     await cluster.stop()
   }
 }
 
-function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult): void {
-  const outcome = isPassed ? `passed (${Math.round(tookMs)} ms)` : `FAILED: ${detail}`
-  console.log(`${language.padEnd(12)}${name.padEnd(20)}${outcome}`)
+/** The brokers' logs are kept if a case has failed. */
+async function runSuite(language: Language, suite: Suite): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
+  let hasFailed = false
+  const onCase = (result: CaseResult): void => {
+    hasFailed ||= !result.isPassed
+    report(language, result)
+  }
+  await suite(scriptOf(language, 'conformance/run'), folder, onCase, new RegExp(options.only ?? ''))
+  if (hasFailed) console.log(`${language.padEnd(12)}The brokers' logs and data are in ${folder}.`)
+  else rmSync(folder, { recursive: true, force: true })
+}
+
+/** The clients are built one after the other, while the first ones are already being tested. */
+const builds = new Map<Language, Promise<boolean>>()
+for (const language of languages) {
+  const earlier = Promise.all(builds.values())
+  builds.set(language, earlier.then(() => step(language, 'build', 'sh', [scriptOf(language, 'conformance/prepare')])))
+}
+
+async function runSuites(suites: Partial<Record<(typeof PARTS)[number], Suite>>): Promise<void> {
+  for (const [language, isBuilt] of builds) {
+    if (!(await isBuilt)) continue
+    for (let round = 0; round < repeats; round++)
+      for (const suite of parts.flatMap((part) => suites[part] ?? [])) await runSuite(language, suite)
+  }
+}
+
+async function runCommands(): Promise<void> {
+  const isBuilt = await Promise.all(builds.values())
+  const built = languages.filter((_, index) => isBuilt[index])
+  if (parts.includes('checks')) for (const language of built) await step(language, 'checks', 'sh', [scriptOf(language, 'check')])
+  if (!parts.includes('examples') || built.length === 0) return
+  const tests = {
+    programs: '../system/examples/examples.test.js',
+    snippets: '../system/examples/snippets.test.js',
+    ...(built.includes('python') && { recipes: 'recipes.js' }),
+  }
+  for (const [name, file] of Object.entries(tests)) {
+    const args = ['--test-reporter=spec', fileURLToPath(new URL(file, import.meta.url))]
+    await step('examples', name, process.execPath, args, { CLIENT_LANGUAGES: built.join(',') })
+  }
 }
 
 // Each broker and worker has an exit handler.
-process.setMaxListeners(50)
+process.setMaxListeners(100)
 // Run the exit handlers on a signal too, so that no broker or script outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
-process.exitCode = await main()
+
+// The cases mostly wait and the commands mostly compute, so these three fill two cores and take about equally long.
+await Promise.all([runSuites({ groups: runGroupCases }), runSuites({ script: runScriptCases, access: runAccessCases }), runCommands()])
+
+console.log('')
+for (const [subject, sentence] of skipped) console.log(`${subject.padEnd(12)}not run: ${sentence}`)
+for (const [subject, all] of results) {
+  const failed = all.filter(({ isPassed }) => !isPassed).map(({ name }) => name)
+  console.log(`${subject.padEnd(12)}${all.length - failed.length} of ${all.length} passed${failed.length === 0 ? '' : `. FAILED: ${failed.join(', ')}`}`)
+  if (failed.length > 0) process.exitCode = 1
+}

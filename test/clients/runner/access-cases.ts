@@ -6,7 +6,7 @@ import { within } from '../../support/eventually.ts'
 import { bothPorts, launchTlsCluster } from '../../support/tls/tls-cluster.ts'
 import { AccessScene } from './access-scene.ts'
 import type { Caller } from './caller.ts'
-import type { CaseResult } from './cases.ts'
+import { runCases, type CaseResult } from './cases.ts'
 import { PATIENCE_MS } from './group-worker.ts'
 
 const READERS = ['subscribe', 'work'] as const
@@ -17,44 +17,42 @@ const TOKEN_MS = 6_000
 /** Matches the secret part of a key or a token, and a private key. */
 const SECRET = /synod_key_\w{12}_\w{8}|synod_token_\w{8}|PRIVATE KEY/
 
+/** The first three wait for tokens and limits, while the others run one after the other. */
+const AT_ONCE = 4
 const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void>>> = {
+  'access-renewal': renewal,
+  'access-expired': expired,
+  'access-limit': rateLimit,
   'access-key': key,
   'access-wrong': wrongKey,
   'access-grant': missingGrant,
   'access-ca': unknownCa,
-  'access-renewal': renewal,
-  'access-expired': expired,
   'access-revoked': revoked,
   'access-token': createToken,
   'access-certificate': clientCertificate,
-  'access-limit': rateLimit,
   'access-redirect': redirect,
 }
 
-/** Runs the access cases of clients/CONFORMANCE.md against a broker of their own. */
+/** Runs those access cases of clients/CONFORMANCE.md whose names match, against a broker of their own. */
 export async function runAccessCases(
   program: string,
   folder: string,
   onCase: (result: CaseResult) => void,
-): Promise<CaseResult[]> {
+  only: RegExp,
+): Promise<void> {
   const cluster = await launchTlsCluster({
     folder,
     brokers: 1,
     flags: (certificates) => [...bothPorts(certificates), '--public-tls-client-ca-file', certificates.caFile],
   })
-  const results: CaseResult[] = []
+  const cases = Object.entries(ACCESS_CASES)
+    .filter(([name]) => only.test(name))
+    .map(([name, accessCase]) => ({ name, run: () => failureOf(accessCase, new AccessScene(program, cluster, name)) }))
   try {
-    for (const [name, accessCase] of Object.entries(ACCESS_CASES)) {
-      const startMs = performance.now()
-      const detail = await failureOf(accessCase, new AccessScene(program, cluster, name))
-      const result = { name, isPassed: detail === '', detail, tookMs: performance.now() - startMs }
-      results.push(result)
-      onCase(result)
-    }
+    await runCases(cases, AT_ONCE, onCase)
   } finally {
     await cluster.stop()
   }
-  return results
 }
 
 async function failureOf(accessCase: (scene: AccessScene) => Promise<void>, scene: AccessScene): Promise<string> {

@@ -32,3 +32,22 @@ export interface CaseResult {
   /** Since the case before it was reported, or since the script began. */
   readonly tookMs: number
 }
+
+/** `run` returns what went wrong, or '' if the case has passed. */
+export interface RunnerCase {
+  readonly name: string
+  run(): Promise<string>
+}
+
+/** Starts the cases in their order, and keeps `atOnce` of them running. */
+export async function runCases(cases: readonly RunnerCase[], atOnce: number, onCase: (result: CaseResult) => void): Promise<void> {
+  const waiting = cases.values()
+  const work = async (): Promise<void> => {
+    for (const { name, run } of waiting) {
+      const startMs = performance.now()
+      const detail = await run()
+      onCase({ name, isPassed: detail === '', detail, tookMs: performance.now() - startMs })
+    }
+  }
+  await Promise.all(Array.from({ length: atOnce }, work))
+}

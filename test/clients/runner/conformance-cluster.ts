@@ -91,8 +91,11 @@ export class ConformanceCluster implements Deeds {
     await within(READY_MS,       async () => {
         const { body } = await call(url, '/v1/topics')
         const { items } = body as unknown as { readonly items: readonly { name: string; partitionCount: number }[] }
-        for (const { name, partitionCount } of items)
-          for (let partition = 0; partition < partitionCount; partition++) await refused(url, name, partition)
+        // A probe may wait for seconds before it is rejected.
+        const probes = items.flatMap(({ name, partitionCount }) =>
+          Array.from({ length: partitionCount }, (_, partition) => refused(url, name, partition)),
+        )
+        await Promise.all(probes)
       },
 )
   }

@@ -1,6 +1,6 @@
 import { GROUP_MODES, type GroupMode } from '../../../src/services/groups/port/settings.ts'
-import type { CaseResult } from './cases.ts'
-import type { ConformanceCluster } from './conformance-cluster.ts'
+import { runCases, type CaseResult } from './cases.ts'
+import { ConformanceCluster } from './conformance-cluster.ts'
 import * as failures from './group-failure-cases.ts'
 import * as handlers from './group-handler-cases.ts'
 import * as members from './group-member-cases.ts'
@@ -10,11 +10,13 @@ import { projection } from './projection-case.ts'
 /** Without a mode, a case runs in both. */
 type Entry = readonly [name: string, run: GroupCase, mode?: GroupMode]
 
-/** These mostly wait for leases, so several run at once. */
-const WAITING: readonly Entry[] = [
+/** Most of them wait for leases, so several run at once. The slowest come first. */
+const CASES: readonly Entry[] = [
   ['group-frozen', failures.frozen],
   ['group-late', failures.late],
   ['group-crash', failures.crash],
+  ['group-slow', handlers.slowPartition, 'ordered'],
+  ['group-projection', projection, 'ordered'],
   ['group-stall', failures.stall],
   ['group-blocked', failures.blocked],
   ['group-busy', failures.busy],
@@ -29,10 +31,6 @@ const WAITING: readonly Entry[] = [
   ['group-batches', handlers.batches],
   ['group-failed-batch', handlers.failedBatch],
   ['group-postpone', handlers.postpone],
-]
-const WAITING_AT_ONCE = 4
-
-const QUICK: readonly Entry[] = [
   ['group-loop', handlers.loop],
   ['group-manual', handlers.manual],
   ['group-poison', handlers.poison],
@@ -40,42 +38,43 @@ const QUICK: readonly Entry[] = [
   ['group-reasons', handlers.reasons, 'queue'],
   ['group-batch-loop', handlers.batchLoop],
   ['group-keys', handlers.keyOrder, 'queue'],
-  ['group-slow', handlers.slowPartition, 'ordered'],
   ['group-first-use', members.firstUse],
   ['group-members', members.members],
   ['group-handover', members.handover],
   ['group-ended', members.ended],
   ['group-deleted', members.deleted],
-  ['group-projection', projection, 'ordered'],
 ]
+const AT_ONCE = 7
 
-/** Runs the group cases of clients/CONFORMANCE.md, or those whose names match. The first broker is down afterwards. */
+/** Runs those group cases of clients/CONFORMANCE.md whose names match, against brokers of their own. */
 export async function runGroupCases(
   program: string,
-  cluster: ConformanceCluster,
+  folder: string,
   onCase: (result: CaseResult) => void,
   only: RegExp,
-): Promise<CaseResult[]> {
-  const results: CaseResult[] = []
-  const runAll = async (entries: Iterable<Entry>): Promise<void> => {
-    for (const [name, groupCase, mode] of entries) {
-      if (!only.test(name)) continue
-      const startMs = performance.now()
-      const scenes = (mode === undefined ? GROUP_MODES : [mode]).map((each) => new GroupScene(program, cluster.urls, name, each))
-      const detail = (await Promise.all(scenes.map((scene) => failureOf(groupCase, scene)))).join('')
-      const result = { name, isPassed: detail === '', detail, tookMs: performance.now() - startMs }
-      results.push(result)
-      onCase(result)
-    }
-  }
-  await cluster.startAll()
-  const waiting = WAITING.values()
-  await Promise.all([runAll(QUICK), ...Array.from({ length: WAITING_AT_ONCE }, () => runAll(waiting))])
-  await runAll([
+): Promise<void> {
+  const cluster = await ConformanceCluster.start(folder)
+  const casesOf = (entries: readonly Entry[]) =>
+    entries
+      .filter(([name]) => only.test(name))
+      .map(([name, groupCase, mode]) => ({
+        name,
+        async run() {
+          const scenes = (mode === undefined ? GROUP_MODES : [mode]).map((each) => new GroupScene(program, cluster.urls, name, each))
+          return (await Promise.all(scenes.map((scene) => failureOf(groupCase, scene)))).join('')
+        },
+      }))
+  // These stop brokers, so each needs the cluster for itself.
+  const outages: Entry[] = [
     ['group-outage', failures.outage(cluster)],
     ['group-failover', failures.failover(cluster)],
-  ])
-  return results
+  ]
+  try {
+    await runCases(casesOf(CASES), AT_ONCE, onCase)
+    await runCases(casesOf(outages), 1, onCase)
+  } finally {
+    await cluster.stop()
+  }
 }
 
 async function failureOf(groupCase: GroupCase, scene: GroupScene): Promise<string> {

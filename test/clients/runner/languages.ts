@@ -1,38 +1,28 @@
-import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { execFile } from 'node:child_process'
+import { resolve } from 'node:path'
 
-/** In the order in which they are run. */
+/** In the order in which they are run. Java comes last, because it takes longest to build. */
 export const LANGUAGES = ['typescript', 'python', 'go', 'java'] as const
 
 export type Language = (typeof LANGUAGES)[number]
 
-/** The exit code of prepare.sh if a required tool is missing. */
-const TOOLCHAIN_MISSING_EXIT_CODE = 69
-
-const CLIENTS = fileURLToPath(new URL('../../../../clients', import.meta.url))
-
-export type Preparation =
-  | { readonly kind: 'ready'; readonly program: string }
-  | { readonly kind: 'missing'; readonly sentence: string }
-  | { readonly kind: 'failed'; readonly sentence: string }
-
-/** Installs and builds what the script of a language needs. */
-export function prepare(language: Language): Preparation {
-  const folder = join(CLIENTS, language, 'conformance')
-  if (!existsSync(folder)) return { kind: 'missing', sentence: `There is no clients/${language}/conformance.` }
-  const { status, stdout, error } = spawnSync('sh', [join(folder, 'prepare.sh')], {
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  const sentence = stdout.trim().split('\n').at(-1) ?? ''
-  if (status === TOOLCHAIN_MISSING_EXIT_CODE) return { kind: 'missing', sentence }
-  if (status !== 0)
-    return { kind: 'failed', sentence: `prepare.sh ended with ${status ?? String(error)}. ${sentence}` }
-  return { kind: 'ready', program: join(folder, 'run.sh') }
-}
+/** The exit code of clients/toolchain.sh if a tool is missing that it cannot install. */
+export const TOOLCHAIN_MISSING = 69
 
 export function isLanguage(name: string): name is Language {
   return LANGUAGES.some((language) => language === name)
+}
+
+/** A script of a language, as clients/CONFORMANCE.md describes them. */
+export function scriptOf(language: Language, script: 'conformance/prepare' | 'conformance/run' | 'check'): string {
+  return resolve('clients', language, `${script}.sh`)
+}
+
+/** Runs a command to its end. Its output is collected, because several commands run at once. */
+export function execute(program: string, args: readonly string[], env = {}): Promise<{ status: unknown; output: string }> {
+  return new Promise((done) => {
+    execFile(program, args, { env: { ...process.env, ...env }, maxBuffer: Infinity }, (error, stdout, stderr) =>
+      done({ status: error === null ? 0 : (error.code ?? error.signal), output: `${stdout}${stderr}`.trim() }),
+    )
+  })
 }
