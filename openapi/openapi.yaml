@@ -5518,7 +5518,7 @@ components:
       properties:
         origin:
           type: string
-          pattern: ^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:[\]-]{1,260})$
+          pattern: ^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:\[\]-]{1,260})$
           description: "The origin of the page that will use the ticket. Default: the Origin header of this request. Without either, the ticket works only for requests that have no Origin."
       additionalProperties: false
     CreatedKey:

@@ -76,7 +76,8 @@ const ticketSpecSchema = z
     origin: z
       .string()
       .regex(
-        /^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:[\]-]{1,260})$/,
+        // oxlint-disable-next-line no-useless-escape -- Generated clients in Ruby need it.
+        /^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:\[\]-]{1,260})$/,
         'an origin such as https://shop.example, in lower case and without a path',
       )
       .optional()
