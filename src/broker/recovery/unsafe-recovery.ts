@@ -238,9 +238,9 @@ class UnsafeRecovery {
   async #remove(broker: BrokerId): Promise<void> {
     const { node, controller } = this.#parts
     const requestId = node.newId()
-    const wish = { kind: 'remove-broker', broker, isForced: true } as const
+    const spec = { kind: 'remove-broker', broker, isForced: true } as const
     try {
-      await this.#retry(() => controller.change({ kind: 'startOperation', requestId, wish }))
+      await this.#retry(() => controller.change({ kind: 'startOperation', requestId, wish: spec }))
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       // The partitions work. The broker may be leaving already, or may have returned with a new store.

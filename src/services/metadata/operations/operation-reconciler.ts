@@ -2,7 +2,6 @@ import { Ticker } from '../../../base/time/ticker.ts'
 import type { BrokerId, Replica as ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Operation } from '../port/operation.ts'
-import { LevelRaiser } from '../level-raiser.ts'
 import {
   controllerVoters,
   isStuck,
@@ -13,12 +12,12 @@ import {
   type PlannedChange,
 } from './operation-plan.ts'
 import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
-import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
+import { PartitionPoller, retryNextRound, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { REPLICATION_FACTOR_LEVEL } from '../machine/commands/definition.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
-import { DownBrokerTracker } from './down-broker-tracker.ts'
+import { DownBrokerTracker, LevelRaiser } from './grace-periods.ts'
 
 /** The interval between rounds while operations run, and otherwise. */
 const ROUND_MS = 200
@@ -110,14 +109,13 @@ export class OperationReconciler {
 
   /** Starts to add replicas as soon as brokers can take them. */
   async #restoreReplicas(): Promise<void> {
-    const { metadata, metadataGroup, newId, wallMs, logger } = this.#host
+    const { metadata, logger } = this.#host
     const isRestoring = ({ kind }: Operation['subject']) => kind === 'restore-replicas'
     if (metadata.level < REPLICATION_FACTOR_LEVEL) return
     if (metadata.runningOperations().some(({ subject }) => isRestoring(subject))) return
     const steps = planGrowth(this.#snapshot(), Infinity).length
     if (steps === 0 || this.#wasCancelled(isRestoring, RESTORE_PAUSE_MS)) return
-    const wish = { kind: 'restore-replicas', steps } as const
-    await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+    await startAutomatic(this.#host, { kind: 'restore-replicas', steps })
     logger.info({ partitions: steps }, 'Adding replicas to partitions that have too few.')
   }
 
@@ -267,7 +265,7 @@ export class OperationReconciler {
 
   /** Starts a repair for each broker that has been down too long, and cancels it if the broker returns. */
   async #repair(): Promise<void> {
-    const { metadata, metadataGroup, peers, clock, wallMs, newId, config } = this.#host
+    const { metadata, metadataGroup, peers, clock, wallMs, config } = this.#host
     const { replaceAfterMs = 0 } = config
     const brokers = metadata.brokers().map(({ id }) => id)
     const gone = this.#downBrokers.update(
@@ -279,11 +277,11 @@ export class OperationReconciler {
         await metadataGroup.submit({ kind: 'cancelOperation', operation: id, atMs: wallMs() })
     }
     for (const broker of gone) {
-      const wish = { kind: 'repair-broker', broker } as const
-      const isRepair = (other: Operation['subject']) => other.kind === wish.kind && other.broker === broker
+      const spec = { kind: 'repair-broker', broker } as const
+      const isRepair = (other: Operation['subject']) => other.kind === spec.kind && other.broker === broker
       if (metadata.operationOn(broker) !== undefined || this.#wasCancelled(isRepair, replaceAfterMs)) continue
-      if (planChanges(wish, this.#snapshot(), 1).length === 0) continue
-      await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+      if (planChanges(spec, this.#snapshot(), 1).length === 0) continue
+      await startAutomatic(this.#host, spec)
       this.#host.logger.info(
         { missing: broker },
         'A broker has been down too long. Rebuilding its replicas elsewhere.',

@@ -7,6 +7,7 @@ import { SynodError, type ErrorCode } from '../../../base/errors.ts'
 import type { GroupState, Inspector } from '../../../replication/routing/inspect.ts'
 import type { RoutedGroup } from '../../../replication/routing/router.ts'
 import type { MetadataCommand } from '../machine/commands.ts'
+import type { OperationSpec } from '../machine/commands/definition.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import type { BrokerHealth } from './operation-obstacles.ts'
@@ -45,6 +46,16 @@ export function retryNextRound({ clock, logger }: ReconcilerHost): (error: unkno
     loggedAtMs.set(code, clock.nowMs())
     logger.info({ code, reason }, 'A step of the controller’s work failed. The controller tries it again.')
   }
+}
+
+/** Starts an operation that no client has requested. */
+export function startAutomatic({ metadataGroup, newId, wallMs }: ReconcilerHost, spec: OperationSpec) {
+  return metadataGroup.submit({
+    kind: 'startOperation',
+    requestId: newId(),
+    startedAtMs: wallMs(),
+    wish: spec,
+  })
 }
 
 type Step = (placement: PartitionPlacement, state: GroupState, routed: RoutedGroup) => Promise<void>

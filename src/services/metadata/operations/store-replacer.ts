@@ -1,5 +1,5 @@
 import { storeId, type Replica as ReplicaId } from '../../../base/ids.ts'
-import { PartitionPoller, type ReconcilerHost } from './reconciler-host.ts'
+import { PartitionPoller, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
 import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
 import { isReplacement, onOtherStores, type ReplaceOperation } from '../machine/store-replacement.ts'
 
@@ -19,7 +19,7 @@ export class StoreReplacer {
 
   /** Cancels outdated replacements, and starts one for each broker with a pending store. */
   async begin(): Promise<void> {
-    const { metadata, metadataGroup, newId, wallMs, logger } = this.#host
+    const { metadata, metadataGroup, wallMs, logger } = this.#host
     for (const operation of metadata.runningOperations().filter(isReplacement)) {
       const { broker, store } = operation.subject
       if (metadata.broker(broker)?.pendingStore !== store)
@@ -27,8 +27,7 @@ export class StoreReplacer {
     }
     for (const { id, pendingStore } of metadata.brokers()) {
       if (pendingStore === undefined || metadata.operationOn(id) !== undefined) continue
-      const wish = { kind: 'replace-store', broker: id, store: storeId(pendingStore) } as const
-      await metadataGroup.submit({ kind: 'startOperation', requestId: newId(), startedAtMs: wallMs(), wish })
+      await startAutomatic(this.#host, { kind: 'replace-store', broker: id, store: storeId(pendingStore) })
       logger.info({ broker: id, store: pendingStore }, 'Replacing the lost store of a broker.')
     }
   }
