@@ -1,3 +1,4 @@
+import { alsoSkipped } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
 import { countText, listText, plural } from '../ui/format.ts'
 
@@ -12,15 +13,15 @@ export function hasWorkers({ members, fetches, rates }: Schemas['GroupStatus']):
 
 /** What a seek does. In a queue, a move forward also gives up the records that wait for a retry. */
 export function seekText(
-  moves: readonly Pick<Schemas['GroupSeekPosition'], 'partition' | 'records'>[],
+  moves: readonly Schemas['GroupSeekPosition'][],
   { mode, partitions = [] }: Group,
 ): string {
   const total = (sign: number) => moves.reduce((sum, { records }) => sum + Math.max(0, sign * records), 0)
-  const forward = new Set(moves.flatMap(({ partition, records }) => (records > 0 ? partition : [])))
-  const waiting = partitions.reduce(
-    (sum, each) => sum + (mode === 'queue' && forward.has(each.partition) ? each.waiting : 0),
-    0,
-  )
+  let waiting = 0
+  for (const move of moves) {
+    const status = partitions.find(({ partition }) => partition === move.partition)
+    if (mode === 'queue' && move.records > 0 && status !== undefined) waiting += alsoSkipped(move, status)
+  }
   const effects = [
     ...(total(1) > 0 ? [`skips ${plural(total(1), 'record')}`] : []),
     ...(waiting > 0

@@ -48,7 +48,8 @@ test('a job shows its value exactly, and says why there is none', () => {
 })
 
 test('skipped and repeated records of a seek do not cancel out', () => {
-  const moves = (...counts: number[]) => counts.map((records, partition) => ({ partition, records }))
+  const moves = (...counts: number[]) =>
+    counts.map((records, partition) => ({ partition, before: 9, after: 9 + records, records }))
   assert.equal(
     seekText(moves(5, -5, 1), { mode: 'ordered' }),
     'The group skips 6 records and delivers 5 records again.',

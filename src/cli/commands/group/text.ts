@@ -1,4 +1,4 @@
-import { GROUP_STATE_NAMES, GROUP_STATES } from '../../../services/groups/port/status.ts'
+import { alsoSkipped, GROUP_STATE_NAMES, GROUP_STATES } from '../../../services/groups/port/status.ts'
 import { countText, durationText, outColors, printable, settingsText, table } from '../../process/output.ts'
 import type {
   GroupInfoJson,
@@ -123,10 +123,14 @@ export function seekText(
   { partitions }: GroupStatusJson,
   isDryRun: boolean,
 ): string {
-  const rows = positions.map(({ partition, before, after, records }) => [
-    ...[partition, before, after].map(String),
-    seekEffect(records, partitions[partition]),
-  ])
+  const rows = positions.map((move) => {
+    const { partition, before, after, records } = move
+    const status = partitions[partition]
+    return [
+      ...[partition, before, after].map(String),
+      seekEffect(records, status && alsoSkipped(move, status)),
+    ]
+  })
   const moved =
     withinMs === 0
       ? 'Moved the group.'
@@ -135,7 +139,7 @@ export function seekText(
   return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
 }
 
-function seekEffect(records: number, { waiting } = { waiting: 0 }): string {
+function seekEffect(records: number, waiting = 0): string {
   if (records === 0) return 'same position'
   if (records < 0) return `repeats ${countText(-records, 'record')}`
   return `skips ${countText(records, 'record')}${waiting === 0 ? '' : ` and ${countText(waiting, 'waiting record')}`}`

@@ -19,7 +19,8 @@ export interface ReplicaRange {
 }
 
 interface RangeRequest {
-  readonly known: readonly (readonly [group: GroupId, end: number])[]
+  /** A log is named by the id of its partition's Paxos group. */
+  readonly known: readonly (readonly [log: GroupId, end: number])[]
   /** How long to wait for one of the logs to grow beyond its known end. */
   readonly waitMs: number
 }
@@ -54,8 +55,8 @@ export class RangeSources {
     })
   }
 
-  local(group: GroupId): Partition | undefined {
-    return this.#parts.registry.get(group, Partition)
+  local(log: GroupId): Partition | undefined {
+    return this.#parts.registry.get(log, Partition)
   }
 
   /** This broker, if its replica keeps up with the leader. Otherwise the same as `freshest`. */
@@ -69,10 +70,10 @@ export class RangeSources {
   }
 
   /** The leader, or else any live replica. `hint` is the leader that a replica last named. */
-  freshest({ group, replicas }: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
+  freshest({ group: log, replicas }: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
     const { router } = this.#parts
     const others = replicas.filter((broker) => broker !== router.calls.self)
-    const known = router.isCutOff(group) ? undefined : this.local(group)?.replica.paxos.leader
+    const known = router.isCutOff(log) ? undefined : this.local(log)?.replica.paxos.leader
     return [known, hint, ...others, router.calls.self].find(
       (broker) => broker !== undefined && replicas.includes(broker) && this.#reaches(broker),
     )
@@ -106,10 +107,10 @@ export class RangeSources {
 
   async #serve(request: RangeRequest, { abort }: CallContext): Promise<(ReplicaRange | null)[]> {
     const { known, waitMs } = request
-    const hasNoNews = known.every(([group, end]) => (this.local(group)?.highWatermark ?? Infinity) <= end)
+    const hasNoNews = known.every(([log, end]) => (this.local(log)?.highWatermark ?? Infinity) <= end)
     if (waitMs > 0 && hasNoNews && !abort?.signal.aborted) await this.#growth(request, abort?.signal)
-    return known.map(([group]) => {
-      const local = this.local(group)
+    return known.map(([log]) => {
+      const local = this.local(log)
       if (local === undefined) return null
       const { logStart: start, highWatermark: end, isCurrent, replica } = local
       return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent }
@@ -124,9 +125,7 @@ export class RangeSources {
     cancelled?.addEventListener('abort', endWaits)
     const bounds = { recordsMax: 1, bytesMax: 1, waitMs, signal: waits.signal }
     try {
-      await Promise.race(
-        known.map(([group, fromOffset]) => this.local(group)!.read({ ...bounds, fromOffset })),
-      )
+      await Promise.race(known.map(([log, fromOffset]) => this.local(log)!.read({ ...bounds, fromOffset })))
     } catch (error) {
       // The replica was stopped or trimmed, which the reply shows.
       if (!(error instanceof SynodError)) throw error

@@ -77,8 +77,8 @@ export class TopicRanges {
     return this.#topic()?.partitions ?? []
   }
 
-  #rangeOf({ partition, group }: PartitionPlacement): LogRange | undefined {
-    const local = this.#sources.local(group)
+  #rangeOf({ partition, group: log }: PartitionPlacement): LogRange | undefined {
+    const local = this.#sources.local(log)
     const reported = this.#reported[partition]
     if (local === undefined && reported === undefined) return undefined
     const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)

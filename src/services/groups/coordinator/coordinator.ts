@@ -1,11 +1,18 @@
 import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
+import { ignoreExpected } from './errors.ts'
 import { Fetches } from './fetches.ts'
 import { LagSamples } from './lag-samples.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
-import { proposeTicks } from './ticks.ts'
 import { TopicSync } from './topic-sync.ts'
+
+const TICK_GAP_MS_MIN = 100
+/**
+ * A successor continues from the time of the last entry. Without ticks on the way to a distant deadline, each leader
+ * change would restart the wait, and frequent changes would keep a dead worker's lease alive forever.
+ */
+const TICK_GAP_MS_MAX = 5_000
 
 /** Everything that the leader of a shard keeps in memory. A successor rebuilds it from the machine and from callers. */
 export class Coordinator {
@@ -25,4 +32,45 @@ export class Coordinator {
     refillBacklogs(leadership)
     proposeTicks(leadership)
   }
+}
+
+/** Writes the time into the log when a deadline is due and no other command does so. */
+function proposeTicks(leadership: Leadership): void {
+  const { machine, time } = leadership
+  let tickedAt = -Infinity
+  let isTicking = false
+  const alarm = leadership.alarm(() => {
+    tickedAt = time.atMs()
+    if (!isTicking) {
+      isTicking = true
+      const tick = leadership.submit({ kind: 'tick' }).catch(ignoreExpected)
+      void tick.then(() => (isTicking = false))
+    }
+    schedule()
+  })
+  /** The groups that may have a delayed retry. It needs no tick, but the time on the way to it must be saved. */
+  const retrying = new Set(machine.groups())
+  const someRetryAt = (): number | undefined => {
+    for (const group of retrying) {
+      const mayWait = group.open > group.parked
+      const retryAt = mayWait ? machine.availability(group, [], machine.now).retryAt : undefined
+      if (retryAt !== undefined) return retryAt
+      retrying.delete(group)
+    }
+    return undefined
+  }
+  const schedule = (): void => {
+    const deadline = machine.nextDeadline ?? someRetryAt()
+    if (deadline === undefined) return alarm.clear()
+    const dueAt = Math.min(deadline, machine.now + TICK_GAP_MS_MAX)
+    alarm.setIn(Math.max(dueAt, tickedAt + TICK_GAP_MS_MIN) - time.atMs())
+  }
+  leadership.events.on('applied', ({ changed }) => {
+    for (const group of changed) {
+      if (group.isDeleted) retrying.delete(group)
+      else retrying.add(group)
+    }
+    schedule()
+  })
+  schedule()
 }

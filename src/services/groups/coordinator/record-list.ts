@@ -45,9 +45,14 @@ export function errorPattern(reason = ''): string {
   return `${pattern.slice(0, PATTERN_CHARS_MAX).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
-export function momentOf({ host, time }: Leadership, group: Group): Moment {
+export function momentOf({ host, machine, time }: Leadership, group: Group): Moment {
   const ranges = host.ends.of(group.topicId)
-  return { at: time.atMs(), wallMs: host.wallMs(), endOf: (partition) => ranges.of(partition)?.end }
+  return {
+    at: time.atMs(),
+    wallMs: host.wallMs(),
+    endOf: (partition) => ranges.of(partition)?.end,
+    deliveryOf: (id) => machine.delivery(group, id),
+  }
 }
 
 /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
@@ -78,7 +83,7 @@ export async function summarizeErrors(
   const group = await currentGroup(leadership, key, true)
   const counts = new Map<string, { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] }>()
   let total = 0
-  visitRecords(group, state, momentOf(leadership, group), ({ reason }, stored) => {
+  visitRecords(group, [state], momentOf(leadership, group), ({ reason }, stored) => {
     const error = patternOf(reason, stored)
     const known = counts.get(error) ?? { error, count: 0, reason, varies: false }
     if (known.count++ === 0) counts.set(error, known)
@@ -149,7 +154,7 @@ function visitSelected(
   visit: (record: UnfinishedRecord) => void,
 ): void {
   const wanted = error === undefined ? undefined : [error, errorPattern(error)]
-  visitRecords(group, state, momentOf(leadership, group), (record, stored) => {
+  visitRecords(group, [state], momentOf(leadership, group), (record, stored) => {
     if (wanted?.includes(patternOf(record.reason, stored)) ?? true) visit(record)
   })
 }

@@ -1,7 +1,7 @@
 // Combines the state of a group with the logs that it consumes.
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../port/status.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { memberPartitions, partitionView } from '../machine/queries.ts'
+import { heldByKey, memberPartitions, partitionView } from '../machine/queries.ts'
 import { visitRecords } from '../machine/record-views.ts'
 import type { Group, Partition } from '../machine/state.ts'
 import type { PartitionView } from '../machine/views.ts'
@@ -117,32 +117,35 @@ export async function measure({ leadership, fetches, lagSamples }: Coordinator, 
 function surveyWork(leadership: Leadership, group: Group) {
   const moment = momentOf(leadership, group)
   const counts = { leased: 0, waiting: 0, retrying: 0, delayed: 0, heldByKey: 0 }
-  for (const { backlogs } of group.partitions)
-    for (const { count } of backlogs?.values() ?? []) counts.heldByKey += count
-  const stuck: UnfinishedRecord[] = []
+  for (const partition of group.partitions) counts.heldByKey += heldByKey(partition)
+  const stuck = { leased: [] as UnfinishedRecord[], waiting: [] as UnfinishedRecord[] }
   let longestRunning: GroupSummary['longestRunning']
   let [overdueMs, nextDueInMs] = [undefined, undefined] as (number | undefined)[]
-  visitRecords(group, 'leased', moment, (record) => {
+  const countLeased = (record: UnfinishedRecord) => {
     const { partition, offset, holder, attempts, leasedAtMs } = record
     counts.leased++
-    if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.push(record)
+    if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.leased.push(record)
     const runningMs = leasedAtMs === undefined ? -1 : Math.max(0, Math.round(moment.wallMs - leasedAtMs))
     if (runningMs > (longestRunning?.runningMs ?? -1))
       longestRunning = { partition, offset, holder, runningMs }
-  })
-  visitRecords(group, 'waiting', moment, (record) => {
+  }
+  const countWaiting = (record: UnfinishedRecord) => {
     const { attempts, dueAtMs } = record
     counts.waiting++
     if (attempts > 0) counts.retrying++
-    if (dueAtMs === undefined) return void counts.heldByKey++
+    if (dueAtMs === undefined) return
     const inMs = dueAtMs - Math.round(moment.wallMs)
     if (inMs <= 0) overdueMs = Math.max(overdueMs ?? 0, -inMs)
     else counts.delayed++
     if (attempts > 0) nextDueInMs = Math.min(nextDueInMs ?? Infinity, inMs)
     if (group.mode === 'ordered' && (attempts >= STUCK_FAILURES || (attempts > 0 && inMs > STUCK_DELAY_MS)))
-      stuck.push(record)
-  })
-  return { work: { ...counts, stuck, longestRunning, nextDueInMs }, overdueMs }
+      stuck.waiting.push(record)
+  }
+  visitRecords(group, ['leased', 'waiting'], moment, (record) =>
+    record.state === 'leased' ? countLeased(record) : countWaiting(record),
+  )
+  const work = { ...counts, stuck: [...stuck.leased, ...stuck.waiting], longestRunning, nextDueInMs }
+  return { work, overdueMs }
 }
 
 /** The age of the oldest record that waits only for its turn: undefined without one, and Infinity if it cannot be read. */

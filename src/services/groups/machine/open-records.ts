@@ -50,6 +50,11 @@ export class OpenRecords {
     return this.#records
   }
 
+  /** The waiting records that an earlier record of their key holds up. */
+  get heldByKey(): number {
+    return this.counts.waiting - this.ready.size
+  }
+
   get(offset: number): OpenRecord | undefined {
     return this.#records.get(offset)
   }

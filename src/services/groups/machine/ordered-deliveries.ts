@@ -6,7 +6,6 @@ import {
   countOutcome,
   expiryOf,
   inTurn,
-  leaseEndAt,
   needsIsolation,
   unavailable,
   unreadCount,
@@ -56,19 +55,7 @@ export class OrderedDeliveries {
     partition.leaseEnd = partition.next + count
     state.passTurn(partition)
     const runs = [[partition.index, partition.next, count] as const]
-    const { now } = state
-    const expiresAt = leaseEndAt(group.config, now, now)
-    return {
-      kind: 'delivery',
-      group,
-      id: partition.fence,
-      request,
-      runs,
-      isIsolated,
-      leasedAt: now,
-      worker,
-      expiresAt,
-    }
+    return state.newDelivery(group, { id: partition.fence, request, runs, isIsolated, worker })
   }
 
   held(delivery: Delivery): RecordId[] {

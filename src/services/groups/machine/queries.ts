@@ -107,13 +107,14 @@ export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
     if (records === undefined) continue
     counts.leased += records.counts.leased
     counts.waiting += records.ready.size
-    counts.key += records.counts.waiting - records.ready.size
+    counts.key += records.heldByKey
   }
   return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
 }
 
-function heldByKey({ records, backlogs }: Partition): number {
-  let count = records === undefined ? 0 : records.counts.waiting - records.ready.size
+/** The records that wait for an earlier one of their key, whether they are open or in a backlog. */
+export function heldByKey({ records, backlogs }: Partition): number {
+  let count = records?.heldByKey ?? 0
   for (const backlog of backlogs?.values() ?? []) count += backlog.count
   return count
 }

@@ -2,7 +2,7 @@ import { GROUP_LIMITS } from '../port/settings.ts'
 import type { LeaseCommand, LogRange, Run } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
-import { available, inTurn, leaseEndAt, needsIsolation, unavailable, unreadCount } from './policy.ts'
+import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
 import { appendToRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, Group, Partition } from './state.ts'
@@ -58,7 +58,7 @@ export class QueueLeases {
     if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
     if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
     if (unread === 0) return unavailable('no-records', retryAt)
-    const isShardFull = this.#state.room(group) < group.config.openMax - group.open
+    const isShardFull = this.#state.isLimitedByShard(group)
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
   }
 
@@ -80,18 +80,7 @@ export class QueueLeases {
     group.isNewFirst = isNewFirst
     if (group.config.ratePerSecond !== null)
       group.rateAt = rateStartAt(group, now) + count * intervalMs(group)
-    const expiresAt = leaseEndAt(group.config, now, now)
-    return {
-      kind: 'delivery',
-      group,
-      id: ++state.serial,
-      request,
-      runs,
-      isIsolated,
-      leasedAt: now,
-      worker,
-      expiresAt,
-    }
+    return state.newDelivery(group, { id: ++state.serial, request, runs, isIsolated, worker })
   }
 
   #addRetries(draft: Draft, group: Group): void {
@@ -119,7 +108,10 @@ export class QueueLeases {
     const { group, next: first } = partition
     const keyless = leased(UNTRIED, draft)
     let offset = first
-    for (; offset < end && draft.remaining > 0 && state.roomForNew(group, partition) > 0; offset++) {
+    // A record takes at most one place, so the room is measured again only when it may have run out.
+    for (let room = 0; offset < end && draft.remaining > 0; offset++, room--) {
+      if (room <= 0) room = state.roomForNew(group, partition)
+      if (room <= 0) break
       // The position may have moved since the coordinator read the keys.
       const key = group.config.order === 'key' ? keys?.hashes[offset - keys.from] : null
       if (key === undefined) break

@@ -2,15 +2,7 @@ import type { RecordId } from '../port/status.ts'
 import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
-import {
-  backoffMs,
-  countOutcome,
-  expiryDelayMs,
-  expiryOf,
-  isExhausted,
-  leaseEndAt,
-  storedReason,
-} from './policy.ts'
+import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
 import { recordsOf, toRuns, verdictsOf, type Outcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, Group, Partition } from './state.ts'
@@ -93,22 +85,10 @@ export class QueueRecords {
     // The worker was only late. Its work would be thrown away, although no other worker has begun it.
     const runs = toRuns(remaining.filter((record) => this.#revive(group, id, record)))
     if (runs.length === 0) return undefined
-    const { now } = state
-    const expiresAt = leaseEndAt(group.config, now, now)
-    const request = `revived ${id}`
-    state.addDelivery({
-      kind: 'delivery',
-      group,
-      id,
-      request,
-      runs,
-      isIsolated: false,
-      leasedAt: now,
-      worker: undefined,
-      expiresAt,
-      wasRepeated: true,
-    })
-    return expiresAt
+    const fields = { id, request: `revived ${id}`, runs, isIsolated: false, worker: undefined }
+    const revived: Delivery = { ...state.newDelivery(group, fields), wasRepeated: true }
+    state.addDelivery(revived)
+    return revived.expiresAt
   }
 
   expire(delivery: Delivery): void {

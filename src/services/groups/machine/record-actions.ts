@@ -38,7 +38,7 @@ export class RecordActions {
     })
   }
 
-  /** Only older logs contain this command. */
+  /** Only brokers of commit e0c1003c write this command. */
   unpark(group: Group, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
     const apply = (action: RecordAction, chosen: readonly RecordId[] | 'all') =>
       this.#applyTo(group, action, chosen === 'all' ? parkedRecords(group, Infinity) : chosen)

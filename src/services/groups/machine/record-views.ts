@@ -9,41 +9,38 @@ export interface Moment {
   readonly wallMs: number
   /** The high watermark of a partition, if it is known. */
   readonly endOf: (partition: number) => number | undefined
+  readonly deliveryOf: (id: number) => Delivery | undefined
 }
 
 /**
- * Visits the records in one state, in no particular order. `stored` is undefined for the record at the position of an
+ * Visits the records in these states, in no particular order. `stored` is undefined for the record at the position of an
  * ordered partition, which is not an open record.
  */
 export function visitRecords(
   group: Group,
-  state: RecordState,
+  states: readonly RecordState[],
   moment: Moment,
   visit: (record: UnfinishedRecord, stored: OpenRecord | undefined) => void,
 ): void {
-  const deliveries = new Map(Array.from(group.deliveries.values(), (each) => [each.id, each]))
   for (const partition of group.partitions) {
-    if (group.mode === 'ordered' && state !== 'parked') {
-      const record = atPosition(partition, deliveries.get(partition.fence), moment)
-      if (record?.state === state) visit(record, undefined)
-    } else if ((partition.records?.counts[state] ?? 0) > 0) {
-      for (const [offset, stored] of partition.records!.byOffset)
-        if (stored.state === state)
-          visit(viewOf(partition, offset, stored, deliveries.get(stored.delivery), moment), stored)
-    }
+    const record = group.mode === 'ordered' ? atPosition(partition, moment) : undefined
+    if (record !== undefined && states.includes(record.state)) visit(record, undefined)
+    const { records } = partition
+    if (records === undefined || states.every((state) => records.counts[state] === 0)) continue
+    for (const [offset, stored] of records.byOffset)
+      if (states.includes(stored.state)) visit(viewOf(partition, offset, stored, moment), stored)
   }
 }
 
 function viewOf(
   { index: partition, records }: Partition,
   offset: number,
-  { state, attempts, reason, time }: OpenRecord,
-  delivery: Delivery | undefined,
+  { state, attempts, reason, time, delivery }: OpenRecord,
   moment: Moment,
 ): UnfinishedRecord {
   if (state === 'parked') return { partition, offset, state, attempts, reason, parkedAtMs: time }
   if (state === 'leased') {
-    const { id, worker: holder, leasedAt } = delivery!
+    const { id, worker: holder, leasedAt } = moment.deliveryOf(delivery)!
     return {
       partition,
       offset,
@@ -68,10 +65,10 @@ function viewOf(
 
 /** Undefined if no worker has tried the record. A member commits only positions, so the start of its work is unknown. */
 function atPosition(
-  { group, index: partition, next: offset, owner, attempts, reason, retryAt }: Partition,
-  delivery: Delivery | undefined,
+  { group, index: partition, next: offset, fence, owner, attempts, reason, retryAt }: Partition,
   moment: Moment,
 ): UnfinishedRecord | undefined {
+  const delivery = moment.deliveryOf(fence)
   const running = { partition, offset, state: 'leased', attempts: attempts + 1, reason } as const
   if (delivery !== undefined)
     return {

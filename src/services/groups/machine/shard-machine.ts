@@ -91,6 +91,10 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.state.topics.get(topicId)?.get(name)
   }
 
+  delivery(group: Group, id: number): Delivery | undefined {
+    return this.#parts.state.deliveryOf(group, id)
+  }
+
   /** In no particular order. */
   groups(topicId?: string): Group[] {
     const { groups, topics } = this.#parts.state
@@ -126,7 +130,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       !group.partitions.some(({ attempts }) => isExhausted(group.config, attempts))
     )
       return undefined
-    return state.room(group) < group.config.openMax - group.open ? 'shard' : largestBacklog(group)
+    return state.isLimitedByShard(group) ? 'shard' : largestBacklog(group)
   }
 
   /** Throws `IncompatibleVersionError` for an entry of a newer version, before it changes anything. */

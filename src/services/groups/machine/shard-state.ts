@@ -106,6 +106,22 @@ export class ShardState {
     this.#markDirty(member, false)
   }
 
+  /** A delivery whose lease begins now. The caller adds it. */
+  newDelivery(
+    group: Group,
+    {
+      id,
+      request,
+      runs,
+      isIsolated,
+      worker,
+    }: Pick<Delivery, 'id' | 'request' | 'runs' | 'isIsolated' | 'worker'>,
+  ): Delivery {
+    const { now } = this
+    const expiresAt = leaseEndAt(group.config, now, now)
+    return { kind: 'delivery', group, id, request, runs, isIsolated, leasedAt: now, worker, expiresAt }
+  }
+
   addDelivery(delivery: Delivery): void {
     this.deliveries.set(delivery.id, delivery)
     delivery.group.deliveries.set(delivery.request, delivery)
@@ -188,6 +204,11 @@ export class ShardState {
   room({ open, config }: Group): number {
     const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
     return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
+  }
+
+  /** Whether the shard's limit leaves the group less room than its own `openMax` does. */
+  isLimitedByShard(group: Group): boolean {
+    return this.room(group) < group.config.openMax - group.open
   }
 
   /**

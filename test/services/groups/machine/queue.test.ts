@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { parkedRecords, partitionView } from '../../../../src/services/groups/machine/queries.ts'
+import { alsoSkipped } from '../../../../src/services/groups/port/status.ts'
+import { groupInfo, parkedRecords, partitionView } from '../../../../src/services/groups/machine/queries.ts'
 import { upTo } from '../../../support/lists.ts'
 import { ALL_DONE, ALL_FAILED, EPOCH_MS, errorOf, LEASE_MS, TestGroup, text } from './test-shard.ts'
 
@@ -256,6 +257,16 @@ test('a seek to the end skips the records that wait for their key', () => {
   group.seek(0, 500)
   group.settle(running, ALL_DONE)
   assert.equal(partitionView(group.state, 0, group.logs[0], 0).lag, 0)
+})
+
+test('the report of a seek counts each skipped record once', () => {
+  const group = keyed([...upTo(300).fill(7), 8, 8, 9, 9])
+  group.settle(group.lease(), ALL_FAILED)
+  const status = partitionView(group.state, 0, group.logs[0], 0)
+  const { nextOffset: before, heldByKey = 0 } = groupInfo(group.state).positions[0]!
+  const move = { before, after: 304, records: 304 - before + heldByKey }
+  assert.ok(move.records + status.waiting > 304, 'Some waiting records are held by their key.')
+  assert.equal(move.records + alsoSkipped(move, status), 304)
 })
 
 test('a forged token revives nothing, and holds nothing but its own records', () => {
