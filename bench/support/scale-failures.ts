@@ -1,4 +1,4 @@
-import { planChanges, type ClusterSnapshot } from '../../src/services/metadata/operations/operation-plan.ts'
+import { planChanges, type PlanningSnapshot } from '../../src/services/metadata/operations/operation-plan.ts'
 import { CHANGES_MAX } from '../../src/services/metadata/operations/operation-reconciler.ts'
 import {
   beginChange,
@@ -120,7 +120,7 @@ function pictureOf(
   ids: readonly BrokerId[],
   domainOf: (id: BrokerId) => string,
   leaving: BrokerId,
-): ClusterSnapshot {
+): PlanningSnapshot {
   const topic = {
     id: topicId('t1'),
     name: 'load',

@@ -1,7 +1,7 @@
 import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../base/ids.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import {
-  ClusterBootstrap,
+  ClusterFormation,
   spreadConfiguration,
   type FirstConfiguration,
 } from '../../services/metadata/cluster-bootstrap.ts'
@@ -44,7 +44,7 @@ export class Membership {
   readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
   readonly addresses: PeerAddresses
   readonly #options: MembershipOptions
-  readonly #bootstrap: ClusterBootstrap
+  readonly #bootstrap: ClusterFormation
   #first: StateRecord | undefined
   /** Before recovery, the store accepts no writes and its groups are unknown. */
   #isStoreRead = false
@@ -57,7 +57,7 @@ export class Membership {
     const others = config.seeds.filter((seed) => seed.id !== config.brokerId)
     this.seedAddresses = new Map(others.map((seed) => [seed.id, { host: seed.host, port: seed.port }]))
     this.addresses = new PeerAddresses(config.brokerId, this.seedAddresses)
-    this.#bootstrap = new ClusterBootstrap({
+    this.#bootstrap = new ClusterFormation({
       ...this.#calls(),
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
       expectedClusterId: config.clusterId,

@@ -1,7 +1,7 @@
 import { configError } from '../../base/errors.ts'
 import type { Topic } from '../../base/topic.ts'
 import { ignoreExpected } from './coordinator/errors.ts'
-import type { Leadership } from './coordinator/leadership.ts'
+import type { ShardLeadership } from './coordinator/leadership.ts'
 import type { ShardRouter } from './shard-router.ts'
 
 /** A group that copies its dead letters from one topic to another. */
@@ -40,7 +40,7 @@ export function cycleCheck(
   }
 }
 
-async function linksOf(leadership: Leadership): Promise<Link[]> {
+async function linksOf(leadership: ShardLeadership): Promise<Link[]> {
   await leadership.confirm()
   return leadership.machine.groups().flatMap(({ topicId, config: { deadLetterTopic: to } }) => {
     const from = leadership.host.topics.byId(topicId)?.name

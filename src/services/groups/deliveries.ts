@@ -14,7 +14,7 @@ import {
   type FetchCall,
   type FetchReply,
   type Granted,
-  type Outcome,
+  type FetchOutcome,
 } from './coordinator/fetch-protocol.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { decodeToken, encodeToken } from './delivery-token.ts'
@@ -143,7 +143,7 @@ export class Deliveries {
     return nothing(fetch.reply)
   }
 
-  async #attempt(fetch: Fetch): Promise<Outcome> {
+  async #attempt(fetch: Fetch): Promise<FetchOutcome> {
     const { ref, options, shard, inbox, request, reply } = fetch
     const sentAtMs = this.#host.clock.nowMs()
     const ticket = (fetch.ticket = inbox.open())

@@ -2,13 +2,13 @@ import { crc32 } from 'node:zlib'
 import { SynodError } from '../../base/errors.ts'
 import type { GroupRef } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
-import type { Run } from './machine/commands.ts'
+import type { RecordRun } from './machine/commands.ts'
 
 /** All that a settlement needs, so a token works at any broker and after its lease has expired. */
 export interface DeliveryToken {
   readonly group: number
   readonly delivery: number
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordRun[]
 }
 
 // The layout, in bytes: checksum 4, group 6, delivery 6, and per run: partition 2, first offset 6, count 2.
@@ -37,7 +37,7 @@ export function decodeToken(ref: GroupRef, token: string): DeliveryToken {
   const isWhole = Number.isInteger(runCount) && runCount >= 1 && runCount <= GROUP_LIMITS.runsPerDelivery
   if (!token.startsWith(PREFIX) || !isWhole || bytes.readUInt32BE() !== checksum(ref, bytes))
     throw invalid(ref, token)
-  const runs: Run[] = []
+  const runs: RecordRun[] = []
   for (let at = HEAD_BYTES; at < bytes.length; at += RUN_BYTES)
     runs.push([bytes.readUInt16BE(at), bytes.readUIntBE(at + 2, 6), bytes.readUInt16BE(at + 8)])
   if (runs.reduce((sum, [, , count]) => sum + count, 0) > GROUP_LIMITS.recordsPerDelivery)

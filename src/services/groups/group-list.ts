@@ -3,7 +3,7 @@ import { isTransient } from '../../base/errors.ts'
 import type { GroupQuery } from './port/groups.ts'
 import { GROUP_STATE_NAMES, type GroupPage, type GroupSummary, type GroupTotals } from './port/status.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
-import type { Leadership } from './coordinator/leadership.ts'
+import type { ShardLeadership } from './coordinator/leadership.ts'
 import { summarizeGroups } from './coordinator/status.ts'
 import type { ShardRouter } from './shard-router.ts'
 
@@ -108,7 +108,7 @@ async function measured(coordinator: Coordinator, wanted: readonly (Named & { id
   return (await survey.groups).filter(({ topic, name }) => names.has(`${topic}/${name}`))
 }
 
-async function matchingGroups(leadership: Leadership, { topicId, prefix, grants }: NameQuery) {
+async function matchingGroups(leadership: ShardLeadership, { topicId, prefix, grants }: NameQuery) {
   const { machine, host } = leadership
   await leadership.confirm()
   // This brings the metadata up to date if it lacks one of the topics.

@@ -7,7 +7,7 @@ import {
   type Cancellation,
   type CollectCall,
   type CollectReply,
-  type Outcome,
+  type FetchOutcome,
 } from './coordinator/fetch-protocol.ts'
 
 interface InboxCalls {
@@ -16,8 +16,8 @@ interface InboxCalls {
 }
 
 interface Expected {
-  resolve(outcome: Outcome): void
-  readonly outcome: Promise<Outcome>
+  resolve(outcome: FetchOutcome): void
+  readonly outcome: Promise<FetchOutcome>
 }
 
 const CANCELLATIONS_PER_CALL = 1_000
@@ -45,13 +45,13 @@ export class Inbox {
   /** Call this before sending the fetch, because its outcome can overtake the reply. `close` must follow. */
   open(): number {
     let resolve!: Expected['resolve']
-    const outcome = new Promise<Outcome>((own) => (resolve = own))
+    const outcome = new Promise<FetchOutcome>((own) => (resolve = own))
     this.#expected.set(++this.#lastTicket, { resolve, outcome })
     return this.#lastTicket
   }
 
   /** Resolves with `retry` if the mailbox is lost or the signal is aborted. */
-  async outcome(ticket: number, mailbox: string, signal: AbortSignal | undefined): Promise<Outcome> {
+  async outcome(ticket: number, mailbox: string, signal: AbortSignal | undefined): Promise<FetchOutcome> {
     if (signal?.aborted) return RETRY
     const { resolve, outcome } = this.#expected.get(ticket)!
     const abort = () => resolve(RETRY)

@@ -6,16 +6,16 @@ import type { Topic } from '../../base/topic.ts'
 import { recordsBetween } from '../log/batches/offsets.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
-import type { Lease, Run } from './machine/commands.ts'
-import { sourceOf } from './source.ts'
+import type { Lease, RecordRun } from './machine/commands.ts'
+import { outputSource } from './source.ts'
 
 /** The runs of a lease, split by what became of them. */
 export interface LeaseContent {
   readonly records: LeasedRecord[]
-  readonly read: Run[]
+  readonly read: RecordRun[]
   /** They follow the last record that fits, or the last one of their run that could be read. */
-  readonly cut: Run[]
-  readonly unreadable: Run[]
+  readonly cut: RecordRun[]
+  readonly unreadable: RecordRun[]
   /** Why a record could not be read. */
   error: SynodError | undefined
   /** False if the client's share has ended the reading. */
@@ -50,7 +50,7 @@ export async function readLease(
   let bytes = 0
   let runStart = 0
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
-    const source = sourceOf(shard, group.id, partition, lease.seekFences[index]!)
+    const source = outputSource(shard, group.id, partition, lease.seekFences[index]!)
     // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
     const wanted = Math.min(count, limit - records.length)
     let taken = 0

@@ -4,7 +4,7 @@ import type { Coordinator } from './coordinator/coordinator.ts'
 import { ignoreExpected } from './coordinator/errors.ts'
 import { eachOf, measure, partitionViews, totalLag } from './coordinator/status.ts'
 import { recordTrims } from './coordinator/topic-sync.ts'
-import type { Group } from './machine/state.ts'
+import type { ConsumerGroup } from './machine/state.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
 const REPORTED_GROUPS_MAX = 1_000
@@ -14,7 +14,7 @@ const OUTCOMES = ['done', 'failed', 'silent', 'released'] as const
 
 interface Reported {
   readonly coordinator: Coordinator
-  readonly group: Group
+  readonly group: ConsumerGroup
   readonly topic: Topic
   readonly lag: number
   /** Undefined if it is not known. */

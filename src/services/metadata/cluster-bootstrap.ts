@@ -18,7 +18,7 @@ export interface FirstConfiguration {
   readonly voters: readonly { readonly broker: BrokerId; readonly store: string }[]
 }
 
-export interface ClusterBootstrapOptions {
+export interface ClusterFormationOptions {
   readonly self: SeedStatus
   /** Includes this broker. */
   readonly seeds: readonly BrokerId[]
@@ -50,15 +50,15 @@ const QUIET_ROUNDS = 25
  * forms it, and only if all seeds are empty. If a majority were enough, two wiped brokers could form an empty cluster
  * that overwrites the third broker's data.
  */
-export class ClusterBootstrap {
-  readonly #options: ClusterBootstrapOptions
+export class ClusterFormation {
+  readonly #options: ClusterFormationOptions
   readonly #warned = new Set<string>()
   #adopted: FirstConfiguration | undefined
   #isAdopting = false
   #founder: BrokerId
   #obstacle: string | undefined
 
-  constructor(options: ClusterBootstrapOptions) {
+  constructor(options: ClusterFormationOptions) {
     this.#options = options
     this.#founder = lowest(options.seeds)
   }
@@ -205,7 +205,7 @@ function lowest(ids: readonly BrokerId[]): BrokerId {
  */
 export async function spreadConfiguration(
   configuration: FirstConfiguration,
-  options: Pick<ClusterBootstrapOptions, 'self' | 'ask' | 'send' | 'pause' | 'isStopped'>,
+  options: Pick<ClusterFormationOptions, 'self' | 'ask' | 'send' | 'pause' | 'isStopped'>,
 ): Promise<void> {
   const waiting = new Map(configuration.voters.map((voter) => [voter.broker, voter.store]))
   // A broker that joined later may know the first configuration from a checkpoint.

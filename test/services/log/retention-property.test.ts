@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../../src/consensus/paxos/trim/trim.ts'
-import { nextStep, type LogExtent } from '../../../src/services/log/retention/retention.ts'
+import { nextRetentionStep, type RetainedExtent } from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -12,7 +12,7 @@ const BOUND_MS = 9_000
 const { logStart: EMPTY } = initialState({ number: 1, voters: [], learners: [], fromSlot: slot(0) })
 
 type Keep = typeof withCheckpoint
-type Rules = Parameters<typeof nextStep>[0]
+type Rules = Parameters<typeof nextRetentionStep>[0]
 
 /** The log of a leader whose followers have everything, and what its marks and trims leave of it. */
 class TrimmedLog {
@@ -21,7 +21,7 @@ class TrimmedLog {
   readonly #appendedAtMs: number[] = []
   #nowMs = 0
   #slots = 0
-  #extent: LogExtent = {
+  #extent: RetainedExtent = {
     logStart: EMPTY,
     checkpoints: [],
     end: { offset: 0, logBytes: 0 },
@@ -65,7 +65,7 @@ class TrimmedLog {
   /** Trims and marks until nothing is due; returns when something will be. */
   #look(): number {
     for (;;) {
-      const step = nextStep(this.#rules, this.#extent, this.#nowMs, () => this.#slots)
+      const step = nextRetentionStep(this.#rules, this.#extent, this.#nowMs, () => this.#slots)
       if (step.kind === 'rest') return step.againAtMs
       this.#mark(step.trim)
     }

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
 import {
-  isFull,
-  nextStep,
-  type LogExtent,
+  isAtSizeLimit,
+  nextRetentionStep,
+  type RetainedExtent,
   type RetentionStep,
 } from '../../../src/services/log/retention/retention.ts'
 import { slot } from '../../../src/base/ids.ts'
@@ -22,8 +22,8 @@ function at(mebibytes: number, offset = mebibytes): Checkpoint {
 function holding(
   mebibytes: number,
   checkpoints: readonly Checkpoint[],
-  more: Partial<LogExtent> = {},
-): LogExtent {
+  more: Partial<RetainedExtent> = {},
+): RetainedExtent {
   const end = { offset: mebibytes, logBytes: mebibytes * MEBIBYTE }
   return { logStart: EMPTY, checkpoints, end, shownFrom: 0, tableBytes: 0, ...more }
 }
@@ -36,46 +36,46 @@ function trimmedTo(mebibytes: number): RetentionStep {
 const caughtUp = (): number => Number.MAX_SAFE_INTEGER
 
 test('nothing is trimmed or marked without a bound', () => {
-  const step = nextStep(KEEP, holding(900, [at(1)]), 1e9, caughtUp)
+  const step = nextRetentionStep(KEEP, holding(900, [at(1)]), 1e9, caughtUp)
   assert.deepEqual(step, { kind: 'rest', againAtMs: Infinity })
 })
 
 test('a third of the size makes the next mark due, and a mebibyte at least', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
-  assert.equal(nextStep(rules, holding(2, []), 0, caughtUp).kind, 'rest')
-  assert.deepEqual(nextStep(rules, holding(3, []), 0, caughtUp), trimmedTo(0))
-  assert.equal(nextStep(rules, holding(5, [at(3)]), 0, caughtUp).kind, 'rest')
+  assert.equal(nextRetentionStep(rules, holding(2, []), 0, caughtUp).kind, 'rest')
+  assert.deepEqual(nextRetentionStep(rules, holding(3, []), 0, caughtUp), trimmedTo(0))
+  assert.equal(nextRetentionStep(rules, holding(5, [at(3)]), 0, caughtUp).kind, 'rest')
   const small = { ...KEEP, retentionBytes: MEBIBYTE }
-  assert.equal(nextStep(small, holding(0.9, []), 0, caughtUp).kind, 'rest')
+  assert.equal(nextRetentionStep(small, holding(0.9, []), 0, caughtUp).kind, 'rest')
 })
 
 test('a large table makes marks rarer', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
-  assert.equal(nextStep(rules, holding(3, [], { tableBytes: MEBIBYTE }), 0, caughtUp).kind, 'rest')
-  assert.equal(nextStep(rules, holding(4, [], { tableBytes: MEBIBYTE }), 0, caughtUp).kind, 'trim')
+  assert.equal(nextRetentionStep(rules, holding(3, [], { tableBytes: MEBIBYTE }), 0, caughtUp).kind, 'rest')
+  assert.equal(nextRetentionStep(rules, holding(4, [], { tableBytes: MEBIBYTE }), 0, caughtUp).kind, 'trim')
 })
 
 test('the log is trimmed to the newest checkpoint that keeps retentionBytes', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
   const extent = holding(12, [at(3), at(6), at(9)])
-  assert.deepEqual(nextStep(rules, extent, 0, caughtUp), trimmedTo(3))
+  assert.deepEqual(nextRetentionStep(rules, extent, 0, caughtUp), trimmedTo(3))
 })
 
 test('expired records are trimmed, and the next expiry is scheduled', () => {
   const rules = { ...KEEP, retentionMs: 9_000 }
   const extent = holding(6, [at(3), at(6)])
-  assert.deepEqual(nextStep(rules, extent, 11_999, caughtUp), { kind: 'rest', againAtMs: 12_000 })
-  assert.deepEqual(nextStep(rules, extent, 12_000, caughtUp), trimmedTo(3))
-  assert.deepEqual(nextStep(rules, holding(7, [at(6)]), 8_999, caughtUp), {
+  assert.deepEqual(nextRetentionStep(rules, extent, 11_999, caughtUp), { kind: 'rest', againAtMs: 12_000 })
+  assert.deepEqual(nextRetentionStep(rules, extent, 12_000, caughtUp), trimmedTo(3))
+  assert.deepEqual(nextRetentionStep(rules, holding(7, [at(6)]), 8_999, caughtUp), {
     kind: 'rest',
     againAtMs: 9_000,
   })
-  assert.deepEqual(nextStep(rules, holding(7, [at(6)]), 9_000, caughtUp), trimmedTo(0))
+  assert.deepEqual(nextRetentionStep(rules, holding(7, [at(6)]), 9_000, caughtUp), trimmedTo(0))
 })
 
 test('a log that holds no record has nothing to wait for', () => {
   const extent = holding(6, [], { logStart: at(6) })
-  const step = nextStep({ ...KEEP, retentionMs: 9_000 }, extent, 1e9, caughtUp)
+  const step = nextRetentionStep({ ...KEEP, retentionMs: 9_000 }, extent, 1e9, caughtUp)
   assert.deepEqual(step, { kind: 'rest', againAtMs: Infinity })
 })
 
@@ -83,53 +83,53 @@ test('entries are kept until all in-sync voters have them', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
   const extent = holding(12, [at(3), at(11)])
   assert.deepEqual(
-    nextStep(rules, extent, 5, () => 29),
+    nextRetentionStep(rules, extent, 5, () => 29),
     { kind: 'rest', againAtMs: 1_005 },
   )
   assert.deepEqual(
-    nextStep(rules, extent, 5, () => 30),
+    nextRetentionStep(rules, extent, 5, () => 30),
     trimmedTo(3),
   )
 })
 
 test('a manual trim frees the log up to the newest checkpoint below it', () => {
   const extent = holding(12, [at(3), at(6), at(9)], { shownFrom: 8 })
-  assert.deepEqual(nextStep(KEEP, extent, 0, caughtUp), trimmedTo(6))
+  assert.deepEqual(nextRetentionStep(KEEP, extent, 0, caughtUp), trimmedTo(6))
 })
 
 test('a topic that is never cleaned up, or that refuses instead, is not trimmed by size', () => {
   const extent = holding(12, [at(3), at(6), at(9)])
   for (const change of [{ cleanup: 'none' }, { onFull: 'reject' }] as const) {
     const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE, ...change }
-    assert.equal(nextStep(rules, extent, 0, caughtUp).kind, 'rest')
+    assert.equal(nextRetentionStep(rules, extent, 0, caughtUp).kind, 'rest')
   }
 })
 
 test('a topic that refuses is marked as it fills, so that trimming a part of it makes room', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE, onFull: 'reject' } as const
-  assert.deepEqual(nextStep(rules, holding(3, []), 0, caughtUp), trimmedTo(0))
-  const step = nextStep(rules, holding(9, [at(3), at(6)], { shownFrom: 5 }), 0, caughtUp)
+  assert.deepEqual(nextRetentionStep(rules, holding(3, []), 0, caughtUp), trimmedTo(0))
+  const step = nextRetentionStep(rules, holding(9, [at(3), at(6)], { shownFrom: 5 }), 0, caughtUp)
   assert.deepEqual(step, trimmedTo(3))
 })
 
 test('no checkpoint is due without new records or enough new bytes', () => {
   const rules = { ...KEEP, retentionBytes: MEBIBYTE, onFull: 'reject' } as const
   const retried = holding(0.9, [], { end: { offset: 0, logBytes: 0.9 * MEBIBYTE } })
-  assert.equal(nextStep(rules, retried, 0, caughtUp).kind, 'rest')
-  assert.equal(nextStep(rules, holding(0.9, []), 0, caughtUp).kind, 'trim')
+  assert.equal(nextRetentionStep(rules, retried, 0, caughtUp).kind, 'rest')
+  assert.equal(nextRetentionStep(rules, holding(0.9, []), 0, caughtUp).kind, 'trim')
 })
 
 test('no checkpoint is due while the maximum number exists', () => {
   const rules = { ...KEEP, retentionMs: 9_000 }
-  const step = nextStep(rules, holding(20, [at(3), at(6), at(9)]), 11_999, caughtUp)
+  const step = nextRetentionStep(rules, holding(20, [at(3), at(6), at(9)]), 11_999, caughtUp)
   assert.deepEqual(step, { kind: 'rest', againAtMs: 12_000 })
 })
 
 test('a partition is full at retentionBytes if onFull is reject', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE, onFull: 'reject' } as const
-  assert.equal(isFull(rules, holding(8, [])), false)
-  assert.equal(isFull(rules, holding(9, [])), true)
-  assert.equal(isFull(rules, holding(9, [], { logStart: at(1) })), false)
-  assert.equal(isFull({ ...rules, onFull: 'trim' }, holding(9, [])), false)
-  assert.equal(isFull({ ...rules, retentionBytes: null }, holding(9, [])), false)
+  assert.equal(isAtSizeLimit(rules, holding(8, [])), false)
+  assert.equal(isAtSizeLimit(rules, holding(9, [])), true)
+  assert.equal(isAtSizeLimit(rules, holding(9, [], { logStart: at(1) })), false)
+  assert.equal(isAtSizeLimit({ ...rules, onFull: 'trim' }, holding(9, [])), false)
+  assert.equal(isAtSizeLimit({ ...rules, retentionBytes: null }, holding(9, [])), false)
 })

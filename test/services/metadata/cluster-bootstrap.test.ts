@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  ClusterBootstrap,
+  ClusterFormation,
   spreadConfiguration,
   type FirstConfiguration,
   type SeedStatus,
@@ -12,7 +12,7 @@ import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 interface Seed {
   status: SeedStatus
-  formation: ClusterBootstrap
+  formation: ClusterFormation
   readonly warnings: string[]
   readonly adopted: FirstConfiguration[]
   readonly learnsFrom: FirstConfiguration[]
@@ -89,7 +89,7 @@ class Seeds {
       isUp: true,
       isStopped: false,
     } as unknown as Seed
-    seed.formation = new ClusterBootstrap({
+    seed.formation = new ClusterFormation({
       self: status,
       expectedClusterId,
       seeds: this.ids.map(brokerId),

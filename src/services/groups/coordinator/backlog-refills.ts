@@ -1,7 +1,7 @@
 import { endOf, recordIndex } from '../../log/batches/offsets.ts'
-import type { Backlog, Group } from '../machine/state.ts'
+import type { Backlog, ConsumerGroup } from '../machine/state.ts'
 import { hasCode, ignoreExpected } from './errors.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 
 /** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
@@ -10,10 +10,10 @@ const CONCURRENT_MAX = 8
 const RETRY_MS = 1_000
 
 /** Finds the next records of keys with a backlog in the log, before their open ones run out. */
-export function refillBacklogs(leadership: Leadership): void {
+export function refillBacklogs(leadership: ShardLeadership): void {
   const { machine } = leadership
-  const refilling = new Set<Group>()
-  const run = async (group: Group): Promise<void> => {
+  const refilling = new Set<ConsumerGroup>()
+  const run = async (group: ConsumerGroup): Promise<void> => {
     let hasFailed = false
     for (let due = dueBacklogs(leadership, group); due.length > 0; due = dueBacklogs(leadership, group)) {
       // One unreadable partition must not hold up the others.
@@ -25,7 +25,7 @@ export function refillBacklogs(leadership: Leadership): void {
     }
     refilling.delete(group)
   }
-  const check = (group: Group): void => {
+  const check = (group: ConsumerGroup): void => {
     if (group.backlogCount === 0 || refilling.has(group)) return
     refilling.add(group)
     leadership.clock.soon(() => void run(group))
@@ -34,13 +34,13 @@ export function refillBacklogs(leadership: Leadership): void {
   for (const group of machine.groups()) check(group)
 }
 
-function dueBacklogs({ machine }: Leadership, { partitions }: Group): Backlog[] {
+function dueBacklogs({ machine }: ShardLeadership, { partitions }: ConsumerGroup): Backlog[] {
   const all = partitions.flatMap(({ backlogs }) => [...(backlogs?.values() ?? [])])
   return all.filter((backlog) => machine.wantedCount(backlog) > 0)
 }
 
 /** Returns false if the log could not be read, or the command failed. */
-async function refill(leadership: Leadership, backlog: Backlog): Promise<boolean> {
+async function refill(leadership: ShardLeadership, backlog: Backlog): Promise<boolean> {
   const { group, partition, key, from } = backlog
   const command = await findOffsets(leadership, backlog).then(
     (found) => found && ({ kind: 'refill', group: group.id, partition, key, from, ...found } as const),
@@ -53,7 +53,7 @@ async function refill(leadership: Leadership, backlog: Backlog): Promise<boolean
   return command !== undefined && (await leadership.submit(command).catch(ignoreExpected)) !== undefined
 }
 
-async function findOffsets({ host, machine }: Leadership, backlog: Backlog) {
+async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog) {
   const { group, partition, key, from } = backlog
   const topic = host.topics.byId(group.topicId)
   if (topic?.partitions[partition] === undefined) return undefined

@@ -3,7 +3,7 @@ import { DeadLetters } from './dead-letters.ts'
 import { ignoreExpected } from './errors.ts'
 import { Fetches } from './fetches.ts'
 import { LagSamples } from './lag-samples.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
 import { TopicSync } from './topic-sync.ts'
 
@@ -16,13 +16,13 @@ const TICK_GAP_MS_MAX = 5_000
 
 /** Everything that the leader of a shard keeps in memory. A successor rebuilds it from the machine and from callers. */
 export class Coordinator {
-  readonly leadership: Leadership
+  readonly leadership: ShardLeadership
   readonly fetches: Fetches
   readonly members: MemberRequests
   readonly topicSync: TopicSync
   readonly lagSamples: LagSamples
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.leadership = leadership
     this.fetches = new Fetches(leadership)
     this.members = new MemberRequests(leadership)
@@ -35,7 +35,7 @@ export class Coordinator {
 }
 
 /** Writes the time into the log when a deadline is due and no other command does so. */
-function proposeTicks(leadership: Leadership): void {
+function proposeTicks(leadership: ShardLeadership): void {
   const { machine, time } = leadership
   let tickedAt = -Infinity
   let isTicking = false

@@ -4,7 +4,7 @@ import { Ticker } from '../../../base/time/ticker.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import { Coordinator } from './coordinator.ts'
 import { ignoreExpected } from './errors.ts'
-import { Leadership, type CoordinatorHost } from './leadership.ts'
+import { ShardLeadership, type CoordinatorHost } from './leadership.ts'
 import type { Shard, ShardTopic } from './shard.ts'
 
 /** A new leader rejects read barriers until the log that it inherited is chosen. */
@@ -49,7 +49,7 @@ export class Coordinators {
       const slot = await shard.replica.readBarrier().catch(ignoreExpected)
       if (slot === undefined || attempts.isStopped) return
       this.#end(shardId)
-      this.#running.set(shardId, new Coordinator(new Leadership(shard, this.#host)))
+      this.#running.set(shardId, new Coordinator(new ShardLeadership(shard, this.#host)))
       this.#registry.leaderChanges.wake(shardId)
     })
     this.#starting.set(shardId, attempts)

@@ -7,9 +7,9 @@ import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { hasCode } from './errors.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 
 /** Records that one group copies at a time. */
 const BATCH_RECORDS = 16
@@ -22,22 +22,22 @@ const OWN_HEADER = /^synod-(from|attempts|reason)$/i
  * so each has an idempotency key. A record that cannot be copied stays parked.
  */
 export class DeadLetters {
-  readonly #leadership: Leadership
-  readonly #copying = new Set<Group>()
+  readonly #leadership: ShardLeadership
+  readonly #copying = new Set<ConsumerGroup>()
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
   }
 
   start(): void {
-    const check = (group: Group) => {
+    const check = (group: ConsumerGroup) => {
       if (hasDeadLetters(group) && !this.#copying.has(group)) void this.#drain(group, RETRY_MS_MIN)
     }
     this.#leadership.events.on('changed', check)
     for (const group of this.#leadership.machine.groups()) check(group)
   }
 
-  async #drain(group: Group, retryMs: number): Promise<void> {
+  async #drain(group: ConsumerGroup, retryMs: number): Promise<void> {
     const leadership = this.#leadership
     this.#copying.add(group)
     try {
@@ -55,7 +55,7 @@ export class DeadLetters {
     }
   }
 
-  async #moveBatch(group: Group): Promise<void> {
+  async #moveBatch(group: ConsumerGroup): Promise<void> {
     const leadership = this.#leadership
     const { topics, newId } = leadership.host
     const name = group.config.deadLetterTopic!
@@ -80,7 +80,7 @@ export class DeadLetters {
     await Promise.all(moves)
   }
 
-  async #copy(group: Group, parked: ParkedRecord, source: Topic, target: Topic): Promise<void> {
+  async #copy(group: ConsumerGroup, parked: ParkedRecord, source: Topic, target: Topic): Promise<void> {
     const { host, shardId, signal } = this.#leadership
     const { partition, offset, attempts, reason, parkedAtMs } = parked
     const batch = await host.log.batchAt(source, partition, offset)
@@ -106,6 +106,6 @@ export class DeadLetters {
   }
 }
 
-function hasDeadLetters(group: Group): boolean {
+function hasDeadLetters(group: ConsumerGroup): boolean {
   return group.parked > 0 && group.config.deadLetterTopic !== null && !group.isDeleted
 }

@@ -35,18 +35,18 @@ export interface Granted extends Lease {
   readonly terms: LeaseTerms
 }
 
-export type Outcome =
+export type FetchOutcome =
   | Granted
   | { readonly kind: 'empty'; readonly why: WhyEmpty }
   /** The caller must send the fetch again. If something is wrong, that attempt reports it. */
   | { readonly kind: 'retry' }
 
-export const RETRY: Outcome = { kind: 'retry' }
+export const RETRY: FetchOutcome = { kind: 'retry' }
 
 export interface FetchReply {
   readonly group: { readonly id: number; readonly mode: GroupMode; readonly leaseMs: number }
   readonly lost: Settled['lost']
-  readonly outcome: Outcome | { readonly kind: 'waiting'; readonly mailbox: string }
+  readonly outcome: FetchOutcome | { readonly kind: 'waiting'; readonly mailbox: string }
 }
 
 export interface CollectCall {
@@ -57,7 +57,7 @@ export interface CollectCall {
 }
 
 /** Null if the coordinator does not have the mailbox. Its fetches then no longer wait. */
-export type CollectReply = readonly (readonly [ticket: number, outcome: Outcome])[] | null
+export type CollectReply = readonly (readonly [ticket: number, outcome: FetchOutcome])[] | null
 
 export interface Cancellation extends Sender, Pick<GroupKey, 'topicId' | 'name'> {
   readonly request: string

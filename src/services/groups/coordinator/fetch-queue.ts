@@ -1,11 +1,11 @@
 import type { Timer } from '../../../base/time/clock.ts'
 import { GROUP_LIMITS, termsOf } from '../port/settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
 import { ignoreExpected } from './errors.ts'
-import { RETRY, type Granted, type LeaseRequest, type Outcome } from './fetch-protocol.ts'
-import type { Leadership } from './leadership.ts'
+import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
+import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withKeys } from './lease-logs.ts'
 import type { Alarm } from './shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
@@ -19,7 +19,7 @@ const BACKLOG_SHARE_MIN = 100
 
 interface Waiter {
   readonly timer: Timer
-  resolve(outcome: Outcome): void
+  resolve(outcome: FetchOutcome): void
 }
 
 /** A place in the queue. Repetitions of a request share it. */
@@ -33,8 +33,8 @@ interface Place extends LeaseRequest {
  */
 export class FetchQueue {
   readonly ranges: TopicRanges
-  readonly #leadership: Leadership
-  readonly #group: Group
+  readonly #leadership: ShardLeadership
+  readonly #group: ConsumerGroup
   readonly #places = new Map<string, Place>()
   /** Lease commands that are not applied yet, by request. */
   readonly #leasing = new Map<string, Promise<Granted | undefined>>()
@@ -46,7 +46,7 @@ export class FetchQueue {
   #isTrimming = false
   #isWoken = false
 
-  constructor(leadership: Leadership, group: Group) {
+  constructor(leadership: ShardLeadership, group: ConsumerGroup) {
     this.ranges = leadership.host.ends.of(group.topicId)
     this.#leadership = leadership
     this.#group = group
@@ -67,11 +67,11 @@ export class FetchQueue {
     return deliveries > this.#leasing.size && (this.#group.mode === 'ordered' || records > this.#reserved)
   }
 
-  empty(): Outcome {
+  empty(): FetchOutcome {
     return { kind: 'empty', why: this.availability().why ?? 'no-records' }
   }
 
-  /** Proposes a lease now. Waiting repetitions of the request get it too. Errors: those of `Leadership.submit`. */
+  /** Proposes a lease now. Waiting repetitions of the request get it too. Errors: those of `ShardLeadership.submit`. */
   lease(wanted: LeaseRequest): Promise<Granted | undefined> {
     const { request, limit } = wanted
     let leasing = this.#leasing.get(request)
@@ -192,7 +192,7 @@ export class FetchQueue {
     return this.#group.partitions.reduce((sum, { next }) => sum + next, 0)
   }
 
-  #resolve(request: string, outcome: Outcome): void {
+  #resolve(request: string, outcome: FetchOutcome): void {
     const place = this.#places.get(request)
     for (const waiter of place?.waiters ?? []) if (this.#remove(place!, waiter)) waiter.resolve(outcome)
   }

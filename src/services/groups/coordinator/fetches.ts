@@ -2,7 +2,7 @@ import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
 import type { Settled } from '../port/groups.ts'
 import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { groupNotFound, hasCode, overloaded } from './errors.ts'
 import {
   RETRY,
@@ -14,19 +14,19 @@ import {
   type FetchReply,
 } from './fetch-protocol.ts'
 import { FetchQueue } from './fetch-queue.ts'
-import type { GroupKey, Leadership } from './leadership.ts'
+import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
 
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
 export class Fetches {
-  readonly #leadership: Leadership
-  readonly #queues = new WeakMap<Group, FetchQueue>()
+  readonly #leadership: ShardLeadership
+  readonly #queues = new WeakMap<ConsumerGroup, FetchQueue>()
   /** By inbox. */
   readonly #mailboxes = new Map<string, Mailbox>()
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     leadership.events.on('changed', (group) => this.#queues.get(group)?.wake())
     leadership.signal.addEventListener('abort', () => this.#mailboxes.forEach((mailbox) => mailbox.close()))
@@ -37,7 +37,7 @@ export class Fetches {
     return groups.reduce((sum, group) => sum + this.waitingIn(group), 0)
   }
 
-  waitingIn(group: Group): number {
+  waitingIn(group: ConsumerGroup): number {
     return this.#queues.get(group)?.waiterCount ?? 0
   }
 
@@ -88,7 +88,7 @@ export class Fetches {
   }
 
   async #leaseOrWait(
-    group: Group,
+    group: ConsumerGroup,
     call: FetchCall,
     settling: Promise<unknown>,
   ): Promise<FetchReply['outcome']> {
@@ -128,7 +128,7 @@ export class Fetches {
     return mailbox
   }
 
-  async #reach(key: GroupKey, settle: readonly SettleCommand[]): Promise<Group> {
+  async #reach(key: GroupKey, settle: readonly SettleCommand[]): Promise<ConsumerGroup> {
     const { group } = await this.#leadership.reach(key).catch((error: unknown) => {
       throw settle.length > 0 && hasCode(error, 'group-not-found') ? groupNotFound(key, true) : error
     })
@@ -138,7 +138,7 @@ export class Fetches {
     throw new SynodError('invalid-delivery', detail)
   }
 
-  #queueOf(group: Group): FetchQueue {
+  #queueOf(group: ConsumerGroup): FetchQueue {
     let queue = this.#queues.get(group)
     if (queue === undefined) this.#queues.set(group, (queue = new FetchQueue(this.#leadership, group)))
     return queue

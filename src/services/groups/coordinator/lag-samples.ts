@@ -1,8 +1,8 @@
 import { Ticker } from '../../../base/time/ticker.ts'
 import { LAG_HISTORY, type GroupRates, type LagSample } from '../port/status.ts'
 import { partitionView } from '../machine/queries.ts'
-import type { Group } from '../machine/state.ts'
-import type { Leadership } from './leadership.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
+import type { ShardLeadership } from './leadership.ts'
 
 const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 /** Rates are averages over this many intervals. */
@@ -25,12 +25,12 @@ interface History {
 
 /** Samples the lag of a shard's active groups. Idle groups cost nothing, and without active ones there is no timer. */
 export class LagSamples {
-  readonly #leadership: Leadership
+  readonly #leadership: ShardLeadership
   /** The group that callers have not asked about for the longest time comes first. */
-  readonly #histories = new Map<Group, History>()
+  readonly #histories = new Map<ConsumerGroup, History>()
   readonly #ticker: Ticker
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     this.#ticker = new Ticker(leadership.clock, intervalMs, () => this.#sampleAll())
     leadership.signal.addEventListener('abort', () => this.#ticker.stop())
@@ -41,7 +41,7 @@ export class LagSamples {
   }
 
   /** Oldest first. The group is sampled from now on, if necessary in place of another one. */
-  of(group: Group): LagSample[] {
+  of(group: ConsumerGroup): LagSample[] {
     const history = this.#activate(group)
     this.#histories.delete(group)
     this.#histories.set(group, history)
@@ -50,7 +50,7 @@ export class LagSamples {
   }
 
   /** Undefined until the group has two samples. */
-  rates(group: Group): GroupRates | undefined {
+  rates(group: ConsumerGroup): GroupRates | undefined {
     const recent = this.#histories.get(group)?.samples.slice(-RATE_INTERVALS - 1) ?? []
     const [first, last] = [recent[0], recent.at(-1)]
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined
@@ -60,14 +60,14 @@ export class LagSamples {
   }
 
   /** The attempts that ended in the window of the rates, or since then. */
-  lately(group: Group): { done: number; failed: number } {
+  lately(group: ConsumerGroup): { done: number; failed: number } {
     const history = this.#histories.get(group)
     const first = history && (history.samples.at(-RATE_INTERVALS - 1) ?? history.origin)
     const { done, failed } = attemptsOf(group)
     return { done: done - (first?.done ?? done), failed: failed - (first?.failed ?? failed) }
   }
 
-  #activate(group: Group): History {
+  #activate(group: ConsumerGroup): History {
     let history = this.#histories.get(group)
     if (history === undefined) {
       if (this.#histories.size === 0) this.#ticker.start((this.#ticker.intervalMs = intervalMs))
@@ -95,7 +95,7 @@ export class LagSamples {
   }
 
   /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
-  #sample(group: Group): Sample | undefined {
+  #sample(group: ConsumerGroup): Sample | undefined {
     const { host, machine } = this.#leadership
     const ranges = host.ends.of(group.topicId)
     const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
@@ -111,6 +111,6 @@ export class LagSamples {
 }
 
 /** An expiry is left out, because it is no sign of a worker. */
-function attemptsOf({ counters: { done, failed } }: Group) {
+function attemptsOf({ counters: { done, failed } }: ConsumerGroup) {
   return { done, failed }
 }

@@ -9,10 +9,10 @@ import type { PartitionLog } from '../../log/partition-log.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ConsumedTopics, TopicKey } from '../consumed/consumed-topics.ts'
 import type { LogEnds } from '../consumed/log-ends.ts'
-import { isRefusal, type Command, type Results } from '../machine/commands.ts'
+import { isRefusal, type ShardCommand, type Results } from '../machine/commands.ts'
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { groupNotFound } from './errors.ts'
 import { ShardTime, type Alarm } from './shard-time.ts'
 import type { Shard } from './shard.ts'
@@ -44,14 +44,14 @@ export interface GroupKey extends TopicKey {
  * One period in which this broker leads a shard: its state, its time, and the way into its log. It begins after a read
  * barrier, so the machine has applied all entries of earlier leaders.
  */
-export class Leadership {
+export class ShardLeadership {
   readonly host: CoordinatorHost
   readonly clock: Clock
   readonly shardId: GroupId
   readonly machine: ShardMachine
   readonly time: ShardTime
   /** Listeners run inside the replica's turn. `changed` also reports deleted groups. */
-  readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: Group] }>()
+  readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: ConsumerGroup] }>()
   readonly #shard: Shard
   readonly #ended = new AbortController()
   /** Aborted with a 'no-leader' error when the leadership ends. */
@@ -79,7 +79,7 @@ export class Leadership {
   }
 
   /** Commands enter the log in the order of the calls. Errors: the machine's refusal, and those of `Replica.propose`. */
-  async submit<Own extends Command>(command: Own): Promise<Results[Own['kind']]> {
+  async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
     const applied = await this.#shard.propose(encodeCommands([command]), COMMAND_TIMEOUT_MS)
     const result = applied.result.results[0]!
@@ -104,13 +104,13 @@ export class Leadership {
     return this.#shard.replica.appliedSlot
   }
 
-  find({ topicId, name, id }: GroupKey): Group | undefined {
+  find({ topicId, name, id }: GroupKey): ConsumerGroup | undefined {
     const group = this.machine.find(topicId, name)
     return id === undefined || group?.id === id ? group : undefined
   }
 
   /** Finds a group and its topic, which then have the same partitions. Errors: 'group-not-found', 'topic-deleted'. */
-  async reach(key: GroupKey): Promise<{ readonly group: Group; readonly topic: Topic }> {
+  async reach(key: GroupKey): Promise<{ readonly group: ConsumerGroup; readonly topic: Topic }> {
     if (this.find(key) === undefined) await this.confirm()
     const group = this.find(key)
     const known = Math.max(key.partitions, group?.partitions.length ?? 0)

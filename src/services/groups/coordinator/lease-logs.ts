@@ -5,9 +5,9 @@ import type { CommittedBatch } from '../../log/port/record.ts'
 import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, unreadCount } from '../machine/policy.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 
 /** The size of the records that one lease reads for their keys. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024
@@ -16,8 +16,8 @@ const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
 /** The next partitions in turn that have new records. `demand` includes the leases that will be applied first. */
 export function usableLogs(
-  { machine, time }: Leadership,
-  group: Group,
+  { machine, time }: ShardLeadership,
+  group: ConsumerGroup,
   known: readonly LogRange[],
   demand: { readonly leases: number; readonly records: number },
 ): readonly LogRange[] {
@@ -44,8 +44,8 @@ export function usableLogs(
 
 /** Adds the key hashes of up to `count` new records. It omits partitions that are not needed or cannot be read. */
 export async function withKeys(
-  { host }: Leadership,
-  group: Group,
+  { host }: ShardLeadership,
+  group: ConsumerGroup,
   logs: readonly LogRange[],
   count: number,
 ): Promise<LogRange[]> {

@@ -1,6 +1,6 @@
 import { Waiters } from '../../../base/time/waiters.ts'
-import { COLLECT_WAIT_MS, shifted, type CollectReply, type Outcome } from './fetch-protocol.ts'
-import type { Leadership } from './leadership.ts'
+import { COLLECT_WAIT_MS, shifted, type CollectReply, type FetchOutcome } from './fetch-protocol.ts'
+import type { ShardLeadership } from './leadership.ts'
 import type { Alarm } from './shard-time.ts'
 
 /** A broker that does not collect for this long counts as gone, so that no more records are leased for it. */
@@ -10,16 +10,16 @@ const OUTCOMES_PER_REPLY = 256
 /** The waiting fetches of one broker at one coordinator, and their outcomes until that broker has received them. */
 export class Mailbox {
   readonly id: string
-  readonly #leadership: Leadership
+  readonly #leadership: ShardLeadership
   readonly #onClosed: () => void
   /** By ticket. Each function takes a fetch out of its queue. */
   readonly #waiting = new Map<number, () => void>()
-  readonly #outcomes = new Map<number, Outcome>()
+  readonly #outcomes = new Map<number, FetchOutcome>()
   readonly #collectors = new Waiters<void>()
   readonly #unattended: Alarm
   #isClosed = false
 
-  constructor(leadership: Leadership, onClosed: () => void) {
+  constructor(leadership: ShardLeadership, onClosed: () => void) {
     this.id = leadership.host.newId()
     this.#leadership = leadership
     this.#onClosed = onClosed
@@ -36,7 +36,7 @@ export class Mailbox {
     this.#waiting.set(ticket, withdraw)
   }
 
-  put(ticket: number, outcome: Outcome): void {
+  put(ticket: number, outcome: FetchOutcome): void {
     this.#waiting.delete(ticket)
     this.#outcomes.set(ticket, outcome)
     this.#collectors.wake()
@@ -59,7 +59,7 @@ export class Mailbox {
     if (signal?.aborted) this.close()
     if (this.#isClosed) return null
     if (this.#collectors.count === 0) this.#unattended.setIn(UNATTENDED_MS_MAX)
-    const reply: [number, Outcome][] = []
+    const reply: [number, FetchOutcome][] = []
     for (const [ticket, outcome] of this.#outcomes)
       if (reply.push([ticket, shifted(outcome, -arrivedAtMs)]) === OUTCOMES_PER_REPLY) break
     return reply

@@ -1,7 +1,7 @@
 import { memberView } from '../machine/queries.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 import type { MemberBeat, MemberId, MemberState } from './member-messages.ts'
 import type { Alarm } from './shard-time.ts'
 
@@ -28,12 +28,12 @@ interface GroupLeases {
 
 /** When the coordinator last heard from each member. It removes the members that stay silent for a lease. */
 export class MemberLeases {
-  readonly #leadership: Leadership
+  readonly #leadership: ShardLeadership
   readonly #onChange: (group: number) => void
   readonly #groups = new Map<number, GroupLeases>()
 
   /** `onChange`: the state of some members of the group may have changed. */
-  constructor(leadership: Leadership, onChange: (group: number) => void) {
+  constructor(leadership: ShardLeadership, onChange: (group: number) => void) {
     this.#leadership = leadership
     this.#onChange = onChange
     for (const group of leadership.machine.groups()) this.#track(group)
@@ -85,7 +85,7 @@ export class MemberLeases {
   }
 
   /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
-  #track(group: Group): void {
+  #track(group: ConsumerGroup): void {
     let leases = this.#groups.get(group.id)
     if (group.isDeleted || group.members.size === 0) {
       leases?.alarm.clear()

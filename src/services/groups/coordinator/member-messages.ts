@@ -27,7 +27,7 @@ export interface MemberBeat extends MemberId {
   readonly leased: number
 }
 
-export interface Heartbeat {
+export interface MemberHeartbeat {
   readonly broker: number
   /** The coordinator that sent the last reply. Any other one replies at once, because a failover has used up time. */
   readonly coordinator: string | undefined

@@ -4,11 +4,11 @@ import type { MemberCommit } from '../port/groups.ts'
 import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
 import { hasCode } from './errors.ts'
-import type { GroupKey, Leadership } from './leadership.ts'
+import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { MemberLeases } from './member-leases.ts'
 import {
   digestOf,
-  type Heartbeat,
+  type MemberHeartbeat,
   type Joined,
   type MemberBeat,
   type MemberId,
@@ -21,14 +21,14 @@ const REMOVAL_GRACE_MS = 2_000
 /** Serves the requests about members at the coordinator. */
 export class MemberRequests {
   readonly leases: MemberLeases
-  readonly #leadership: Leadership
+  readonly #leadership: ShardLeadership
   readonly #id: string
   /** The members of each broker's waiting heartbeat, by group. */
   readonly #watched = new Map<number, Map<number, MemberBeat[]>>()
   /** By broker. */
   readonly #heartbeats = new Waiters<number>()
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     this.#id = leadership.host.newId()
     this.leases = new MemberLeases(leadership, (group) => {
@@ -58,7 +58,7 @@ export class MemberRequests {
   }
 
   /** Renews the leases. It replies when a member has news, after `waitMs`, or when the broker sends its next heartbeat. */
-  async heartbeat({ broker, coordinator, members, waitMs }: Heartbeat): Promise<MemberReply> {
+  async heartbeat({ broker, coordinator, members, waitMs }: MemberHeartbeat): Promise<MemberReply> {
     const { clock, signal } = this.#leadership
     const arrivedMs = clock.nowMs()
     this.leases.hear(members)

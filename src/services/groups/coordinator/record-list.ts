@@ -10,10 +10,10 @@ import type {
 } from '../port/status.ts'
 import type { ActCommand } from '../machine/commands.ts'
 import type { OpenRecord } from '../machine/open-records.ts'
-import { visitRecords, type Moment } from '../machine/record-views.ts'
+import { visitRecords, type ShardMoment } from '../machine/record-views.ts'
 import { toRuns } from '../machine/runs.ts'
-import type { Group } from '../machine/state.ts'
-import type { GroupKey, Leadership } from './leadership.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
+import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { recordTrims } from './topic-sync.ts'
 
 const ERRORS_MAX = 50
@@ -45,7 +45,7 @@ export function errorPattern(reason = ''): string {
   return `${pattern.slice(0, PATTERN_CHARS_MAX).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
-export function momentOf({ host, machine, time }: Leadership, group: Group): Moment {
+export function momentOf({ host, machine, time }: ShardLeadership, group: ConsumerGroup): ShardMoment {
   const ranges = host.ends.of(group.topicId)
   return {
     at: time.atMs(),
@@ -57,7 +57,7 @@ export function momentOf({ host, machine, time }: Leadership, group: Group): Mom
 
 /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
 export async function listRecords(
-  leadership: Leadership,
+  leadership: ShardLeadership,
   key: GroupKey,
   { after, limit, ...selection }: RecordQuery,
 ): Promise<RecordPage> {
@@ -76,7 +76,7 @@ export async function listRecords(
 }
 
 export async function summarizeErrors(
-  leadership: Leadership,
+  leadership: ShardLeadership,
   key: GroupKey,
   state: RecordSelection['state'],
 ): Promise<ErrorSummary> {
@@ -100,7 +100,10 @@ export interface ActRequest extends Pick<ActCommand, 'request' | 'action'> {
 }
 
 /** The command names each record, so that what counts as the same error is no rule that all replicas must share. */
-export async function act(leadership: Leadership, { key, request, action, records: chosen }: ActRequest) {
+export async function act(
+  leadership: ShardLeadership,
+  { key, request, action, records: chosen }: ActRequest,
+) {
   const group = await currentGroup(leadership, key, 'state' in chosen && chosen.error !== undefined)
   const records: RecordId[] = []
   if ('state' in chosen) visitSelected(leadership, group, chosen, (record) => records.push(record))
@@ -114,7 +117,7 @@ export async function act(leadership: Leadership, { key, request, action, record
 }
 
 /** The group after all confirmed changes, without the records that retention has removed. */
-async function currentGroup(leadership: Leadership, key: GroupKey, needsPatterns: boolean) {
+async function currentGroup(leadership: ShardLeadership, key: GroupKey, needsPatterns: boolean) {
   await leadership.confirm()
   const { group } = await leadership.reach(key)
   const ranges = leadership.host.ends.of(key.topicId)
@@ -125,7 +128,7 @@ async function currentGroup(leadership: Leadership, key: GroupKey, needsPatterns
 }
 
 /** Works in short turns, because 100,000 patterns at once would hold up the heartbeats. */
-async function derivePatterns({ clock }: Leadership, group: Group): Promise<void> {
+async function derivePatterns({ clock }: ShardLeadership, group: ConsumerGroup): Promise<void> {
   let count = 0
   for (const { records } of group.partitions) {
     for (const stored of records?.byOffset.values() ?? []) {
@@ -148,8 +151,8 @@ function patternOf(reason: string | undefined, stored: OpenRecord | undefined): 
 }
 
 function visitSelected(
-  leadership: Leadership,
-  group: Group,
+  leadership: ShardLeadership,
+  group: ConsumerGroup,
   { state, error }: RecordSelection,
   visit: (record: UnfinishedRecord) => void,
 ): void {

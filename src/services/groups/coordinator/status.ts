@@ -3,11 +3,11 @@ import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord 
 import type { Topic } from '../../../base/topic.ts'
 import { heldByKey, memberPartitions, partitionView } from '../machine/queries.ts'
 import { visitRecords } from '../machine/record-views.ts'
-import type { Group, Partition } from '../machine/state.ts'
-import type { PartitionView } from '../machine/views.ts'
+import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
+import type { GroupPartitionView } from '../machine/views.ts'
 import type { Coordinator } from './coordinator.ts'
 import { ignoreExpected } from './errors.ts'
-import type { GroupKey, Leadership } from './leadership.ts'
+import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { momentOf } from './record-list.ts'
 import { recordTrims } from './topic-sync.ts'
 import { verdictOf } from './verdict.ts'
@@ -23,7 +23,7 @@ const STUCK_DELAY_MS = 60_000
 /** The oldest record of an idle group stays the same, so a scrape need not read it again. */
 const oldestRecords: AppendTimes = new WeakMap()
 const unreadRecords: AppendTimes = new WeakMap()
-type AppendTimes = WeakMap<Partition, { readonly offset: number; readonly atMs: number }>
+type AppendTimes = WeakMap<GroupPartition, { readonly offset: number; readonly atMs: number }>
 
 export async function describeGroup(coordinator: Coordinator, key: GroupKey): Promise<GroupStatus> {
   const { leadership } = coordinator
@@ -63,7 +63,11 @@ export async function summarizeGroups(
 }
 
 /** Uses the log ends that this broker already knows. */
-export async function measure({ leadership, fetches, lagSamples }: Coordinator, group: Group, topic: Topic) {
+export async function measure(
+  { leadership, fetches, lagSamples }: Coordinator,
+  group: ConsumerGroup,
+  topic: Topic,
+) {
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(leadership, group, topic)
   const partitions: GroupPartitionStatus[] = []
@@ -114,7 +118,7 @@ export async function measure({ leadership, fetches, lagSamples }: Coordinator, 
 }
 
 /** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */
-function surveyWork(leadership: Leadership, group: Group) {
+function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   const moment = momentOf(leadership, group)
   const counts = { leased: 0, waiting: 0, retrying: 0, delayed: 0, heldByKey: 0 }
   for (const partition of group.partitions) counts.heldByKey += heldByKey(partition)
@@ -150,10 +154,10 @@ function surveyWork(leadership: Leadership, group: Group) {
 
 /** The age of the oldest record that waits only for its turn: undefined without one, and Infinity if it cannot be read. */
 async function unreadAgeMs(
-  leadership: Leadership,
-  group: Group,
+  leadership: ShardLeadership,
+  group: ConsumerGroup,
   topic: Topic,
-  views: readonly PartitionView[],
+  views: readonly GroupPartitionView[],
   statuses: readonly GroupPartitionStatus[],
 ): Promise<number | undefined> {
   let ageMs: number | undefined
@@ -172,13 +176,17 @@ async function unreadAgeMs(
   return ageMs
 }
 
-export function partitionViews({ host, time }: Leadership, group: Group, topic: Topic): PartitionView[] {
+export function partitionViews(
+  { host, time }: ShardLeadership,
+  group: ConsumerGroup,
+  topic: Topic,
+): GroupPartitionView[] {
   const ranges = host.ends.of(topic.id)
   const at = time.atMs()
   return topic.partitions.map(({ partition }) => partitionView(group, partition, ranges.of(partition), at))
 }
 
-export function totalLag(views: readonly PartitionView[]): number {
+export function totalLag(views: readonly GroupPartitionView[]): number {
   return views.reduce((sum, { lag = 0 }) => sum + lag, 0)
 }
 
@@ -196,9 +204,9 @@ export async function eachOf<Item>(
 }
 
 async function appendedAtMs(
-  { host }: Leadership,
+  { host }: ShardLeadership,
   topic: Topic,
-  partition: Partition,
+  partition: GroupPartition,
   offset: number,
   cache = oldestRecords,
 ) {

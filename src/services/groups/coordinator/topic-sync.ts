@@ -1,18 +1,18 @@
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { LogRange } from '../machine/commands.ts'
-import type { Group } from '../machine/state.ts'
+import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
-import type { Leadership } from './leadership.ts'
+import type { ShardLeadership } from './leadership.ts'
 import type { Alarm } from './shard-time.ts'
 
 const RETRY_MS = 1_000
 
 /** Adds new partitions to the groups of a shard, and deletes the groups of deleted topics. */
 export class TopicSync {
-  readonly #leadership: Leadership
+  readonly #leadership: ShardLeadership
   readonly #alarm: Alarm
 
-  constructor(leadership: Leadership) {
+  constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     this.#alarm = leadership.alarm(() => void this.#sync())
     // The topic may have changed while the command that created the group was on its way.
@@ -59,8 +59,8 @@ export class TopicSync {
 
 /** Counts the records that retention has removed as lost. Undefined if the group has lost none. */
 export function recordTrims(
-  leadership: Leadership,
-  group: Group,
+  leadership: ShardLeadership,
+  group: ConsumerGroup,
   known: readonly LogRange[],
 ): Promise<unknown> | undefined {
   const logs = known.filter(({ partition, start }) => {

@@ -3,7 +3,7 @@
 import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
-import type { Command, Refusal, Run } from './commands.ts'
+import type { ShardCommand, ShardRefusal, RecordRun } from './commands.ts'
 
 type Check = (value: unknown) => boolean
 type Shape = Readonly<Record<string, Check>>
@@ -63,10 +63,10 @@ const run: Check = (value) =>
 const runs =
   (recordsMax: number): Check =>
   (value) =>
-    list(run)(value) && (value as Run[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
+    list(run)(value) && (value as RecordRun[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
 
 /** The type demands a check for every field. An invalid `group` simply matches no group. */
-const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check> } = {
+const SHAPES: { [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check> } = {
   create: {
     request,
     topicId: text(NAME_BYTES_MAX),
@@ -130,7 +130,7 @@ export function isCommandKind(kind: string): boolean {
   return Object.hasOwn(SHAPES, kind)
 }
 
-export function checkCommand(command: Command): Refusal | undefined {
+export function checkCommand(command: ShardCommand): ShardRefusal | undefined {
   const field = invalidField(SHAPES[command.kind], command)
   if (field === undefined) return undefined
   return {

@@ -4,7 +4,7 @@ import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../port/status.ts'
 
 /** Consecutive records of one partition. */
-export type Run = readonly [partition: number, first: number, count: number]
+export type RecordRun = readonly [partition: number, first: number, count: number]
 
 /** What the coordinator knows about the log of a consumed partition. */
 export interface LogRange {
@@ -66,10 +66,10 @@ export interface LeaseCommand extends ToGroup<'lease'> {
 export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
   readonly delivery: number
   /** The records that the client received, from its token. Named records outside them are reported as lost. */
-  readonly runs: readonly Run[]
-  readonly ack?: readonly Run[] | undefined
+  readonly runs: readonly RecordRun[]
+  readonly ack?: readonly RecordRun[] | undefined
   readonly nack?: readonly (RecordId & Failure)[] | undefined
-  readonly release?: readonly Run[] | undefined
+  readonly release?: readonly RecordRun[] | undefined
   /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
   readonly unlessRepeated?: boolean | undefined
 }
@@ -94,7 +94,7 @@ export interface JoinCommand extends ToGroup<'join'>, MemberInstance {
 export interface ActCommand extends ToGroup<'act'> {
   readonly request: string
   readonly action: RecordAction
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordRun[]
 }
 
 /** Replaced by `act`. */
@@ -141,7 +141,7 @@ export type GroupCommand =
   | (ToGroup<'grow'> & { readonly partitions: number })
   | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
 
-export type Command =
+export type ShardCommand =
   | GroupCommand
   | CreateCommand
   | RecoverCommand
@@ -154,7 +154,7 @@ export interface Lease {
   /** Unique in the shard, even if `request` is used again. In ordered mode it is also the fence. */
   readonly delivery: number
   readonly expiresAt: number
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordRun[]
   /** For each run, the `seekFence` of its partition. */
   readonly seekFences: readonly number[]
   /** For each record, in the order of `runs`. */
@@ -193,7 +193,7 @@ export interface Results {
 }
 
 /** The command changed nothing. The fields are those of a `SynodError`. */
-export interface Refusal {
+export interface ShardRefusal {
   readonly error:
     | 'group-not-found'
     | 'group-config-differs'
@@ -208,8 +208,8 @@ export interface Refusal {
   readonly facts?: { readonly field: string }
 }
 
-export type ResultOf<Kind extends Command['kind'] = Command['kind']> = Results[Kind] | Refusal
+export type ResultOf<Kind extends ShardCommand['kind'] = ShardCommand['kind']> = Results[Kind] | ShardRefusal
 
-export function isRefusal(result: object): result is Refusal {
+export function isRefusal(result: object): result is ShardRefusal {
   return 'error' in result
 }

@@ -2,14 +2,14 @@
 import { asBuffer, readU64, writeU64 } from '../../../base/codec/bytes.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { isCommandKind } from './command-checks.ts'
-import type { Command } from './commands.ts'
+import type { ShardCommand } from './commands.ts'
 
 const HEADER_BYTES = 16
 const EMPTY_HEADER = '\0'.repeat(HEADER_BYTES)
 const NEWLINE = 0x0a
 
 /** Both times are 0 until `stampEntry` sets them. */
-export function encodeCommands(commands: readonly Command[]): Buffer {
+export function encodeCommands(commands: readonly ShardCommand[]): Buffer {
   let text = EMPTY_HEADER
   for (const command of commands) text += `${JSON.stringify(command)}\n`
   return Buffer.from(text)
@@ -33,14 +33,14 @@ export function commandCount(body: Uint8Array): number {
 }
 
 /** Checks only the kinds of the commands. Throws `IncompatibleVersionError` if this version cannot have written the entry. */
-export function decodeEntry(body: Uint8Array): { at: number; wallMs: number; commands: Command[] } {
+export function decodeEntry(body: Uint8Array): { at: number; wallMs: number; commands: ShardCommand[] } {
   const bytes = asBuffer(body)
   const lines = bytes.toString('utf8', HEADER_BYTES).split('\n')
   if (bytes.length < HEADER_BYTES || lines.pop() !== '') throw unknownFormat()
   return { at: readU64(bytes, 0), wallMs: readU64(bytes, 8), commands: lines.map(decodeCommand) }
 }
 
-function decodeCommand(line: string): Command {
+function decodeCommand(line: string): ShardCommand {
   let command: { kind?: unknown } | null
   try {
     command = JSON.parse(line) as typeof command
@@ -49,7 +49,7 @@ function decodeCommand(line: string): Command {
   }
   if (typeof command?.kind !== 'string') throw unknownFormat()
   if (!isCommandKind(command.kind)) throw unknownFeature(`the consumer group command '${command.kind}'`)
-  return command as Command
+  return command as ShardCommand
 }
 
 function unknownFormat(): Error {

@@ -6,14 +6,20 @@ import type {
   DeleteCommand,
   LogRange,
   RecoverCommand,
-  Refusal,
+  ShardRefusal,
   ResultOf,
 } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import type { ShardState } from './shard-state.ts'
-import { newGroup, REQUESTS_REMEMBERED, sortedById, type Group, type Partition } from './state.ts'
+import {
+  newGroup,
+  REQUESTS_REMEMBERED,
+  sortedById,
+  type ConsumerGroup,
+  type GroupPartition,
+} from './state.ts'
 
 const TOMBSTONES_MAX = 100
 /** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
@@ -25,7 +31,7 @@ interface Modes {
 }
 
 /** Applies the changes that come from administrators and from the consumed topic. */
-export class GroupAdmin {
+export class ConsumerGroupAdmin {
   readonly #state: ShardState
   readonly #modes: Modes
 
@@ -62,12 +68,12 @@ export class GroupAdmin {
     return { group: groupInfo(group), created: true }
   }
 
-  alter(group: Group, command: AlterCommand): ResultOf<'alter'> {
+  alter(group: ConsumerGroup, command: AlterCommand): ResultOf<'alter'> {
     const refusal = group.alterRequests.includes(command.request) ? undefined : this.#change(group, command)
     return refusal ?? { group: groupInfo(group), withinMs: this.#modes.queue.seekWaitMs(group) }
   }
 
-  delete(group: Group, { ifRevision }: DeleteCommand): ResultOf<'delete'> {
+  delete(group: ConsumerGroup, { ifRevision }: DeleteCommand): ResultOf<'delete'> {
     const state = this.#state
     const refusal = checkRevision(group, ifRevision)
     if (refusal !== undefined) return refusal
@@ -81,21 +87,21 @@ export class GroupAdmin {
   }
 
   /** Added partitions start at 0, because all their records are newer than the group. */
-  grow(group: Group, count: number): void {
+  grow(group: ConsumerGroup, count: number): void {
     if (count <= group.partitions.length) return
     this.#state.addPartitions(group, count)
     if (group.members.size > 0) this.#modes.ordered.unbalanced.add(group)
   }
 
   /** Adds the partitions that the group does not have yet, and counts trimmed records as lost. */
-  followLogs(group: Group, logs: readonly Pick<LogRange, 'partition' | 'start'>[]): void {
+  followLogs(group: ConsumerGroup, logs: readonly Pick<LogRange, 'partition' | 'start'>[]): void {
     for (const { partition, start } of logs) {
       this.grow(group, partition + 1)
       this.trim(group.partitions[partition]!, start)
     }
   }
 
-  trim(partition: Partition, start: number): void {
+  trim(partition: GroupPartition, start: number): void {
     if (start <= partition.start) return
     const state = this.#state
     partition.start = start
@@ -113,7 +119,7 @@ export class GroupAdmin {
   recover({ topics }: RecoverCommand): void {
     this.#state.serial += SERIALS_SKIPPED
     for (const { topicId, ends } of topics) {
-      for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, Group>())) {
+      for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, ConsumerGroup>())) {
         // A seek in a queue would wait for these leases.
         if (group.mode === 'queue')
           for (const delivery of sortedById(group.deliveries)) this.#modes.queue.expire(delivery)
@@ -129,12 +135,12 @@ export class GroupAdmin {
    * New records will reuse the offsets from `end` on. Even a group that is behind needs the seek, for its new source:
    * otherwise an output topic could drop the outputs of those records as duplicates.
    */
-  #truncate(partition: Partition, end: number): void {
+  #truncate(partition: GroupPartition, end: number): void {
     partition.start = Math.min(partition.start, end)
     this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
   }
 
-  #change(group: Group, command: AlterCommand): Refusal | undefined {
+  #change(group: ConsumerGroup, command: AlterCommand): ShardRefusal | undefined {
     const state = this.#state
     const { request, ifRevision, paused = group.paused, seek = [] } = command
     const config = groupSettings.merge(group.config, command.config ?? {})
@@ -160,10 +166,10 @@ export class GroupAdmin {
     return undefined
   }
 
-  #checkLimits({ topicId, name, partitions }: CreateCommand): Refusal | undefined {
+  #checkLimits({ topicId, name, partitions }: CreateCommand): ShardRefusal | undefined {
     const { groups, topics, totals } = this.#state
     const { groupsPerTopic, groupsPerShard, partitionsPerShard } = GROUP_LIMITS
-    const refuse = (limit: string): Refusal => ({
+    const refuse = (limit: string): ShardRefusal => ({
       error: 'too-many-groups',
       detail: `Group '${name}' cannot be created, because its shard holds at most ${limit}.`,
     })
@@ -175,7 +181,7 @@ export class GroupAdmin {
   }
 }
 
-function checkConfig(...change: Parameters<typeof groupConfigProblem>): Refusal | undefined {
+function checkConfig(...change: Parameters<typeof groupConfigProblem>): ShardRefusal | undefined {
   const problem = groupConfigProblem(...change)
   return (
     problem && {
@@ -187,12 +193,12 @@ function checkConfig(...change: Parameters<typeof groupConfigProblem>): Refusal 
   )
 }
 
-function checkRevision({ name, revision }: Group, expected = revision): Refusal | undefined {
+function checkRevision({ name, revision }: ConsumerGroup, expected = revision): ShardRefusal | undefined {
   if (expected === revision) return undefined
   return { error: 'etag-mismatch', detail: `Group '${name}' is at revision ${revision}, not ${expected}.` }
 }
 
-function checkPositions(positions: readonly GroupPosition[], count: number): Refusal | undefined {
+function checkPositions(positions: readonly GroupPosition[], count: number): ShardRefusal | undefined {
   const beyond = positions.find(({ partition }) => partition >= count)
   return beyond && { error: 'invalid-field', detail: `The group has no partition ${beyond.partition}.` }
 }

@@ -2,7 +2,7 @@ import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RefillCommand } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Backlog, Group, Partition } from './state.ts'
+import type { Backlog, ConsumerGroup, GroupPartition } from './state.ts'
 
 /** The most open records that wait for one key, and the share of the group's room that they may take. */
 const WAITING_PER_KEY_MAX = 32
@@ -19,12 +19,12 @@ export class KeyBacklogs {
     this.#state = state
   }
 
-  isBusy({ records, backlogs }: Partition, key: number): boolean {
+  isBusy({ records, backlogs }: GroupPartition, key: number): boolean {
     return records?.isKeyBusy(key) === true || backlogs?.has(key) === true
   }
 
   /** Puts a new record behind the earlier ones of its key. */
-  enqueue(partition: Partition, offset: number, key: number): void {
+  enqueue(partition: GroupPartition, offset: number, key: number): void {
     const state = this.#state
     const { group, index, records, backlogs } = partition
     const backlog = backlogs?.get(key)
@@ -57,7 +57,7 @@ export class KeyBacklogs {
     return waiting < waitingMax / 2 ? waitingMax - waiting : 0
   }
 
-  refill(group: Group, { partition: index, key, from, to, offsets }: RefillCommand): void {
+  refill(group: ConsumerGroup, { partition: index, key, from, to, offsets }: RefillCommand): void {
     const state = this.#state
     const partition = group.partitions[index]
     const backlog = partition?.backlogs?.get(key)
@@ -70,12 +70,12 @@ export class KeyBacklogs {
   }
 
   /** How many records of a key were trimmed shows only when its backlog ends too early. */
-  trim({ backlogs, start }: Partition): void {
+  trim({ backlogs, start }: GroupPartition): void {
     for (const backlog of backlogs?.values() ?? []) if (backlog.from < start) this.#moveTo(backlog, start)
   }
 
   /** Call it before the position moves. */
-  seek({ backlogs, next }: Partition, offset: number): void {
+  seek({ backlogs, next }: GroupPartition, offset: number): void {
     for (const backlog of backlogs?.values() ?? []) {
       if (offset > next || offset <= backlog.from) this.#state.removeBacklog(backlog)
       else if (offset < next) {
@@ -95,7 +95,7 @@ export class KeyBacklogs {
     state.removeBacklog(backlog)
   }
 
-  #waitingMax(group: Group): number {
+  #waitingMax(group: ConsumerGroup): number {
     return Math.min(WAITING_PER_KEY_MAX, Math.floor(this.#state.room(group) * ROOM_SHARE))
   }
 }

@@ -3,12 +3,12 @@ import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { ShardState } from './shard-state.ts'
-import { sortedPartitions, type Group, type Member, type Partition } from './state.ts'
+import { sortedPartitions, type ConsumerGroup, type GroupMember, type GroupPartition } from './state.ts'
 
 const FORMER_INSTANCES_MAX = 4
 
 /** The members of ordered groups: joins, leaves and commits. Heartbeats never reach the log. */
-export class Membership {
+export class GroupMembership {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
 
@@ -18,7 +18,7 @@ export class Membership {
   }
 
   join(
-    group: Group,
+    group: ConsumerGroup,
     { member: name, instance, isResumed }: Omit<JoinCommand, 'kind' | 'group'>,
   ): ResultOf<'join'> {
     const state = this.#state
@@ -49,7 +49,7 @@ export class Membership {
     return {}
   }
 
-  leave(group: Group, { members, why, silentMs = 0 }: LeaveCommand): ResultOf<'leave'> {
+  leave(group: ConsumerGroup, { members, why, silentMs = 0 }: LeaveCommand): ResultOf<'leave'> {
     const state = this.#state
     if (why === 'draining') return this.#drain(group, members)
     const stopsAt = { left: 0, expired: group.longLeaseEndsAt, removed: this.leaseEndsAt(group, silentMs) }[
@@ -67,7 +67,7 @@ export class Membership {
       this.#partitions.unbalanced.add(group)
     }
     if (why === 'left') {
-      const stopped = new Set<Partition['formerHolder']>(members.map(holderName))
+      const stopped = new Set<GroupPartition['formerHolder']>(members.map(holderName))
       for (const partition of group.partitions)
         if (stopped.has(partition.formerHolder)) this.#partitions.free(partition)
     }
@@ -75,12 +75,12 @@ export class Membership {
   }
 
   commit(
-    group: Group,
+    group: ConsumerGroup,
     { member, positions = [], failed = [], release = [], extend = [], silent = [] }: CommitCommand,
   ): ResultOf<'commit'> {
     const partitions = this.#partitions
     const fenced = new Set<number>()
-    const claimed = (claim: Claim): Partition | undefined => {
+    const claimed = (claim: Claim): GroupPartition | undefined => {
       const partition = this.owned(group, member, claim)
       if (partition === undefined) fenced.add(claim.partition)
       return partition
@@ -115,13 +115,13 @@ export class Membership {
   }
 
   /** Undefined if the claim is stale. */
-  owned(group: Group, member: string, claim: Claim): Partition | undefined {
+  owned(group: ConsumerGroup, member: string, claim: Claim): GroupPartition | undefined {
     const partition = group.partitions[claim.partition]
     return partition?.owner === member && partition.fence === claim.fence ? partition : undefined
   }
 
   /** By then, a member that gets no further responses has stopped working. */
-  leaseEndsAt(group: Group, silentMs = 0): number {
+  leaseEndsAt(group: ConsumerGroup, silentMs = 0): number {
     return Math.max(this.#state.now + group.config.leaseMs - Math.floor(silentMs), group.longLeaseEndsAt)
   }
 
@@ -134,7 +134,7 @@ export class Membership {
     }
   }
 
-  #drain(group: Group, members: readonly MemberInstance[]): ResultOf<'leave'> {
+  #drain(group: ConsumerGroup, members: readonly MemberInstance[]): ResultOf<'leave'> {
     for (const { member: name, instance } of members) {
       const member = group.members.get(name)
       if (member?.instance !== instance) continue
@@ -145,7 +145,7 @@ export class Membership {
     return {}
   }
 
-  #add(group: Group, name: string, instance: string): ResultOf<'join'> {
+  #add(group: ConsumerGroup, name: string, instance: string): ResultOf<'join'> {
     const state = this.#state
     const { membersPerGroup, membersPerShard } = GROUP_LIMITS
     const error = 'too-many-members'
@@ -178,7 +178,7 @@ function holderName({ member, instance }: MemberInstance): string {
  * Evens out the loads of the members with as few moves as possible. A member must release the partitions above its quota
  * by `releaseBy`, and free partitions go to the members below theirs.
  */
-function rebalance(group: Group, partitions: OrderedPartitions, releaseBy: number): void {
+function rebalance(group: ConsumerGroup, partitions: OrderedPartitions, releaseBy: number): void {
   const shares = sharesOf(group)
   for (const { member, quota } of shares) {
     // A release that was requested earlier may already be on its way, so those partitions go first.
@@ -198,7 +198,7 @@ function rebalance(group: Group, partitions: OrderedPartitions, releaseBy: numbe
 }
 
 /** The larger quotas come first. They go to the members that can fill them without a move. */
-function sharesOf({ members, partitions }: Group): { member: Member; quota: number }[] {
+function sharesOf({ members, partitions }: ConsumerGroup): { member: GroupMember; quota: number }[] {
   const staying = [...members.values()].filter(({ isDraining }) => !isDraining)
   const draining = [...members.values()].filter(({ isDraining }) => isDraining)
   const base = Math.floor(partitions.length / staying.length)
@@ -214,6 +214,6 @@ function sharesOf({ members, partitions }: Group): { member: Member; quota: numb
     .concat(draining.map((member) => ({ member, quota: 0 })))
 }
 
-function isKept({ releaseBy }: Partition): boolean {
+function isKept({ releaseBy }: GroupPartition): boolean {
   return releaseBy === undefined
 }

@@ -10,9 +10,9 @@ import {
   unavailable,
   unreadCount,
 } from './policy.ts'
-import { recordsOf, verdictsOf, type Outcome, type Verdict } from './runs.ts'
+import { recordsInRuns, verdictsOf, type RecordOutcome, type RecordVerdict } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Delivery, Group, Partition } from './state.ts'
+import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
 /** Serves the workers of an ordered group that are not members. A delivery holds one partition, and its id is the fence. */
@@ -25,7 +25,7 @@ export class OrderedDeliveries {
     this.#partitions = partitions
   }
 
-  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+  availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
     if (group.members.size > 0) return unavailable('owned-by-members')
     const counts = logs.map((log) => this.leasableCount(group, log, at)).filter((count) => count > 0)
     if (counts.length === 0) return unavailable('no-records')
@@ -35,7 +35,7 @@ export class OrderedDeliveries {
     )
   }
 
-  leasableCount(group: Group, log: LogRange, at: number): number {
+  leasableCount(group: ConsumerGroup, log: LogRange, at: number): number {
     if (group.members.size > 0) return 0
     const partition = group.partitions[log.partition]
     const isReady =
@@ -43,7 +43,7 @@ export class OrderedDeliveries {
     return isReady ? unreadCount(group, log) : 0
   }
 
-  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
+  lease(group: ConsumerGroup, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
     const state = this.#state
     const log = inTurn(group, logs).find((each) => this.leasableCount(group, each, state.now) > 0)
     if (log === undefined) return undefined
@@ -60,14 +60,14 @@ export class OrderedDeliveries {
 
   held(delivery: Delivery): RecordId[] {
     const { index, next, leaseEnd } = partitionOf(delivery)
-    return recordsOf([[index, next, leaseEnd - next]])
+    return recordsInRuns([[index, next, leaseEnd - next]])
   }
 
-  attempt(partition: Partition, offset: number): number {
+  attempt(partition: GroupPartition, offset: number): number {
     return offset === partition.next ? partition.attempts + 1 : 1
   }
 
-  settle(group: Group, command: SettleCommand): Results['settle'] {
+  settle(group: ConsumerGroup, command: SettleCommand): Results['settle'] {
     const { verdicts, foreign: lost } = verdictsOf(command)
     const delivery = this.#state.deliveryOf(group, command.delivery)
     ackBeforeNack(verdicts)
@@ -99,7 +99,12 @@ export class OrderedDeliveries {
   }
 
   /** Returns false if the outcome does not count. */
-  #settleRecord(partition: Partition, delivery: number, offset: number, outcome: Outcome): boolean {
+  #settleRecord(
+    partition: GroupPartition,
+    delivery: number,
+    offset: number,
+    outcome: RecordOutcome,
+  ): boolean {
     if (delivery <= partition.seekFence) return false
     const isAck = outcome.as === 'done'
     const isCurrent = partition.fence === delivery
@@ -126,7 +131,7 @@ export class OrderedDeliveries {
   }
 
   /** A delivery from before a seek blocks the partition only until its worker has finished. */
-  #unblockIfFinished(group: Group, delivery: number, verdicts: readonly Verdict[]): void {
+  #unblockIfFinished(group: ConsumerGroup, delivery: number, verdicts: readonly RecordVerdict[]): void {
     const last = verdicts.at(-1)
     const partition = last && group.partitions[last.id.partition]
     if (partition?.formerHolder !== delivery) return
@@ -146,17 +151,17 @@ export class OrderedDeliveries {
   }
 }
 
-function partitionOf({ group, runs }: Delivery): Partition {
+function partitionOf({ group, runs }: Delivery): GroupPartition {
   return group.partitions[runs[0]![0]]!
 }
 
 /** Workers go through a delivery in order, so they have finished the records before the one that they nack. */
-function ackBeforeNack(verdicts: readonly Verdict[]): void {
+function ackBeforeNack(verdicts: readonly RecordVerdict[]): void {
   const nacked = verdicts.findIndex(({ outcome }) => outcome?.as === 'failed')
   for (let index = 0; index < nacked; index++) verdicts[index]!.outcome ??= { as: 'done' }
 }
 
-function wasNamedBefore(group: Group, delivery: number, id: RecordId, isLive: boolean): boolean {
+function wasNamedBefore(group: ConsumerGroup, delivery: number, id: RecordId, isLive: boolean): boolean {
   const partition = group.partitions[id.partition]
   if (partition?.fence !== delivery) return false
   return id.offset === partition.leaseEnd || (isLive && id.offset < partition.next)

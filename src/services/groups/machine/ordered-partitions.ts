@@ -8,27 +8,27 @@ import {
   needsIsolation,
   storedReason,
 } from './policy.ts'
-import type { Outcome } from './runs.ts'
+import type { RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Group, Member, Partition } from './state.ts'
+import type { ConsumerGroup, GroupMember, GroupPartition } from './state.ts'
 import type { FenceCause } from './views.ts'
 
 /** The position, the fence and the holder of an ordered partition. Members and deliveries both use these steps. */
 export class OrderedPartitions {
   /** Groups that need a rebalance at the end of the current command. */
-  readonly unbalanced = new Set<Group>()
+  readonly unbalanced = new Set<ConsumerGroup>()
   readonly #state: ShardState
 
   constructor(state: ShardState) {
     this.#state = state
   }
 
-  isFree({ owner, releaseBy, fence }: Partition): boolean {
+  isFree({ owner, releaseBy, fence }: GroupPartition): boolean {
     return owner === undefined && releaseBy === undefined && !this.#state.deliveries.has(fence)
   }
 
   /** From now on, commands with the previous fence have no effect. */
-  raiseFence(partition: Partition, cause: FenceCause): void {
+  raiseFence(partition: GroupPartition, cause: FenceCause): void {
     partition.fence = ++this.#state.serial
     partition.cause = cause
     partition.leaseEnd = 0
@@ -36,20 +36,20 @@ export class OrderedPartitions {
     this.#saveAndNotify(partition)
   }
 
-  assign(partition: Partition, member: Member): void {
+  assign(partition: GroupPartition, member: GroupMember): void {
     partition.owner = member.name
     member.partitions.add(partition)
     partition.group.counters.moves++
     this.raiseFence(partition, 'assigned')
   }
 
-  setReleaseBy(partition: Partition, releaseBy: number | undefined): void {
+  setReleaseBy(partition: GroupPartition, releaseBy: number | undefined): void {
     if (partition.releaseBy === releaseBy) return
     partition.releaseBy = releaseBy
     this.#saveAndNotify(partition)
   }
 
-  free(partition: Partition): void {
+  free(partition: GroupPartition): void {
     this.#removeHolder(partition)
     partition.formerHolder = undefined
     partition.releaseBy = undefined
@@ -58,7 +58,7 @@ export class OrderedPartitions {
   }
 
   /** Takes the partition from a holder that may still be working. It gets no new holder until that one has stopped. */
-  block(partition: Partition, holder: string | number, until: number): void {
+  block(partition: GroupPartition, holder: string | number, until: number): void {
     this.#removeHolder(partition)
     partition.formerHolder = holder
     partition.releaseBy = Math.min(partition.releaseBy ?? Infinity, until)
@@ -66,14 +66,14 @@ export class OrderedPartitions {
   }
 
   /** Acknowledges everything below `next`. */
-  commit(partition: Partition, next: number): void {
+  commit(partition: GroupPartition, next: number): void {
     if (next <= partition.next) return
     partition.group.counters.done += next - partition.next
     this.#moveTo(partition, next)
   }
 
   /** Ends an unsuccessful attempt of the record at the position. Without room to park it, the record keeps being retried. */
-  fail(partition: Partition, outcome: Outcome): void {
+  fail(partition: GroupPartition, outcome: RecordOutcome): void {
     const state = this.#state
     const { group, index, next } = partition
     const attempts = partition.attempts + 1
@@ -102,7 +102,7 @@ export class OrderedPartitions {
    * The owner will not return. If it held records, the one at the position loses an attempt. That may be the wrong one,
    * because acks can get lost in a crash, or the cause can be in another partition. So only a record that was alone is parked.
    */
-  countSilence(partition: Partition): void {
+  countSilence(partition: GroupPartition): void {
     const { silence, group, next, attempts } = partition
     if (silence === undefined) return
     partition.silence = undefined
@@ -114,7 +114,7 @@ export class OrderedPartitions {
   }
 
   /** Ends the delay of the record at the position. Returns false if that record is not waiting. */
-  retryNow(partition: Partition): boolean {
+  retryNow(partition: GroupPartition): boolean {
     if (partition.retryAt === undefined) return partition.attempts > 0 && this.isFree(partition)
     partition.retryAt = undefined
     this.#saveAndNotify(partition)
@@ -122,7 +122,7 @@ export class OrderedPartitions {
   }
 
   /** Parks the record at the position, and restarts its holder behind it. Returns false if the record was trimmed. */
-  park(partition: Partition): boolean {
+  park(partition: GroupPartition): boolean {
     const state = this.#state
     const { group, next, owner, retryAt, reason } = partition
     if (next < partition.start) return false
@@ -137,7 +137,7 @@ export class OrderedPartitions {
     return true
   }
 
-  seek(partition: Partition, offset: number): void {
+  seek(partition: GroupPartition, offset: number): void {
     const delivery = this.#state.deliveries.get(partition.fence)
     if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
     this.#state.closeRecords(partition, (parked) => parked >= offset)
@@ -149,18 +149,18 @@ export class OrderedPartitions {
   }
 
   /** A holder may have read the trimmed records already, so they count as lost only when the partition is free. */
-  skipTrimmed(partition: Partition): void {
+  skipTrimmed(partition: GroupPartition): void {
     if (this.isFree(partition)) this.skipTo(partition, partition.start)
   }
 
   /** Counts the records from the position up to `logStart` as lost. */
-  skipTo(partition: Partition, logStart: number): void {
+  skipTo(partition: GroupPartition, logStart: number): void {
     if (logStart <= partition.next) return
     this.#state.countLost(partition.group, logStart - partition.next)
     this.#moveTo(partition, logStart)
   }
 
-  deadlinePassed(partition: Partition): void {
+  deadlinePassed(partition: GroupPartition): void {
     const { now } = this.#state
     if ((partition.retryAt ?? Infinity) <= now) partition.retryAt = undefined
     if ((partition.releaseBy ?? Infinity) <= now) {
@@ -170,12 +170,12 @@ export class OrderedPartitions {
     this.#saveAndNotify(partition)
   }
 
-  #holdBack(partition: Partition, delayMs: number): void {
+  #holdBack(partition: GroupPartition, delayMs: number): void {
     partition.retryAt = delayMs > 0 ? this.#state.now + delayMs : undefined
     this.#state.save(partition)
   }
 
-  #removeHolder(partition: Partition): void {
+  #removeHolder(partition: GroupPartition): void {
     const { group, owner, fence } = partition
     const delivery = this.#state.deliveries.get(fence)
     if (delivery !== undefined) this.#state.removeDelivery(delivery)
@@ -185,7 +185,7 @@ export class OrderedPartitions {
     if (group.members.size > 0) this.unbalanced.add(group)
   }
 
-  #moveTo(partition: Partition, next: number): void {
+  #moveTo(partition: GroupPartition, next: number): void {
     if (partition.retryAt !== undefined) this.#state.reassigned.add(partition.group)
     partition.next = next
     partition.attempts = 0
@@ -196,7 +196,7 @@ export class OrderedPartitions {
     this.#state.save(partition)
   }
 
-  #saveAndNotify(partition: Partition): void {
+  #saveAndNotify(partition: GroupPartition): void {
     this.#state.save(partition)
     if (partition.owner !== undefined) this.#state.reassigned.add(partition.group)
   }

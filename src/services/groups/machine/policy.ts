@@ -2,8 +2,8 @@
 import { GROUP_LIMITS, type GroupConfig } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
 import type { LogRange, WhyEmpty } from './commands.ts'
-import type { Outcome } from './runs.ts'
-import type { Delivery, Group } from './state.ts'
+import type { RecordOutcome } from './runs.ts'
+import type { Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
 const EXPIRIES_BEFORE_ISOLATION = 2
@@ -11,7 +11,7 @@ const JITTER = 0.25
 /** A worker that enforces `timeoutMs` itself starts its clock later. It must have stopped before the next one begins. */
 const TIMEOUT_GRACE_MS = 1_000
 
-export const EXPIRED: Outcome = {
+export const EXPIRED: RecordOutcome = {
   as: 'abandoned',
   reason: 'The lease expired: the worker crashed, froze or lost its connection.',
 }
@@ -39,7 +39,7 @@ export function leaseEndAt(config: GroupConfig, leasedAt: number, now: number): 
 }
 
 /** What the end of its lease means for the records of a delivery. */
-export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): Outcome {
+export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): RecordOutcome {
   if (expiresAt < timeoutAt(config, leasedAt)) return EXPIRED
   return {
     as: 'failed',
@@ -64,7 +64,7 @@ export function needsIsolation(config: GroupConfig, past: { attempts: number; ex
 }
 
 /** Cuts between characters. The result is a copy, so it does not keep a long original in memory. */
-export function storedReason({ reason }: Outcome): string | undefined {
+export function storedReason({ reason }: RecordOutcome): string | undefined {
   if (reason === undefined) return undefined
   const bytes = Buffer.from(reason)
   let end = Math.min(bytes.length, GROUP_LIMITS.reasonBytes)
@@ -72,19 +72,19 @@ export function storedReason({ reason }: Outcome): string | undefined {
   return bytes.toString('utf8', 0, end)
 }
 
-export function countOutcome({ counters }: Group, { as }: Outcome): void {
+export function countOutcome({ counters }: ConsumerGroup, { as }: RecordOutcome): void {
   counters[as === 'abandoned' ? 'silent' : as]++
 }
 
 /** Round robin, from the partition whose turn it is. */
-export function inTurn({ turn, partitions }: Group, logs: readonly LogRange[]): LogRange[] {
+export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRange[]): LogRange[] {
   const distance = ({ partition }: LogRange): number =>
     (partition - turn + partitions.length) % partitions.length
   return logs.toSorted((a, b) => distance(a) - distance(b))
 }
 
 /** The retained records from the group's position on. The group need not have the partition yet. */
-export function unreadCount(group: Group, { partition, start, end }: LogRange): number {
+export function unreadCount(group: ConsumerGroup, { partition, start, end }: LogRange): number {
   return Math.max(0, end - Math.max(start, group.partitions[partition]?.next ?? 0))
 }
 

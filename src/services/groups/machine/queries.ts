@@ -2,11 +2,19 @@
 import { termsOf } from '../port/settings.ts'
 import type { GroupInfo, GroupStatus, MemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
-import { newPartition, sortedPartitions, type Group, type Partition } from './state.ts'
-import type { MemberView, PartitionView } from './views.ts'
+import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
+import type { MemberView, GroupPartitionView } from './views.ts'
 
 /** A seek that is still waiting already shows as the position. */
-export function groupInfo({ name, id, mode, config, paused, revision, partitions }: Group): GroupInfo {
+export function groupInfo({
+  name,
+  id,
+  mode,
+  config,
+  paused,
+  revision,
+  partitions,
+}: ConsumerGroup): GroupInfo {
   const positions = partitions.map((partition) => ({
     partition: partition.index,
     nextOffset: partition.seekTo ?? partition.next,
@@ -17,7 +25,7 @@ export function groupInfo({ name, id, mode, config, paused, revision, partitions
 
 /** 'fenced' if another instance has replaced this one, and 'gone' if the group does not know it. */
 export function memberView(
-  group: Group,
+  group: ConsumerGroup,
   { member, instance }: MemberInstance,
   at: number,
 ): MemberView | 'fenced' | 'gone' {
@@ -39,7 +47,7 @@ export function memberView(
 }
 
 /** The oldest member comes first. */
-export function memberPartitions(group: Group): Omit<MemberStatus, 'leased' | 'heardMs'>[] {
+export function memberPartitions(group: ConsumerGroup): Omit<MemberStatus, 'leased' | 'heardMs'>[] {
   return [...group.members.values()]
     .sort((a, b) => a.id - b.id)
     .map((member) => ({
@@ -50,11 +58,11 @@ export function memberPartitions(group: Group): Omit<MemberStatus, 'leased' | 'h
 
 /** Visits each open record of the partition. The group need not have the partition yet. */
 export function partitionView(
-  group: Group,
+  group: ConsumerGroup,
   index: number,
   log: Pick<LogRange, 'start' | 'end'> | undefined,
   at: number,
-): PartitionView {
+): GroupPartitionView {
   const partition = group.partitions[index] ?? newPartition(group, index)
   const { next, records, attempts, reason } = partition
   const start = Math.max(partition.start, log?.start ?? 0)
@@ -88,7 +96,7 @@ export function partitionView(
 }
 
 /** Sorted by partition, then by offset. */
-export function parkedRecords(group: Group, limit: number): ParkedRecord[] {
+export function parkedRecords(group: ConsumerGroup, limit: number): ParkedRecord[] {
   const page: ParkedRecord[] = []
   for (const { index, records } of group.partitions) {
     for (const offset of records?.parkedOffsets() ?? []) {
@@ -101,7 +109,7 @@ export function parkedRecords(group: Group, limit: number): ParkedRecord[] {
 }
 
 /** The most frequent kind of open record. `key` means that they wait for another record of their key. */
-export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
+export function largestBacklog(group: ConsumerGroup): GroupStatus['blockedBy'] {
   const counts = { leased: 0, waiting: 0, parked: group.parked, key: group.backlogCount }
   for (const { records } of group.partitions) {
     if (records === undefined) continue
@@ -113,12 +121,12 @@ export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
 }
 
 /** The records that wait for an earlier one of their key, whether they are open or in a backlog. */
-export function heldByKey({ records, backlogs }: Partition): number {
+export function heldByKey({ records, backlogs }: GroupPartition): number {
   let count = records?.heldByKey ?? 0
   for (const backlog of backlogs?.values() ?? []) count += backlog.count
   return count
 }
 
-function releaseInMs({ releaseBy }: Partition, at: number): number | undefined {
+function releaseInMs({ releaseBy }: GroupPartition, at: number): number | undefined {
   return releaseBy === undefined ? undefined : Math.max(0, Math.floor(releaseBy - at))
 }

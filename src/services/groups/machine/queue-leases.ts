@@ -1,11 +1,11 @@
 import { GROUP_LIMITS } from '../port/settings.ts'
-import type { LeaseCommand, LogRange, Run } from './commands.ts'
+import type { LeaseCommand, LogRange, RecordRun } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
 import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
 import { appendToRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Delivery, Group, Partition } from './state.ts'
+import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
 /** Other groups make room in a full shard, which does not show as a change of the blocked group. */
@@ -18,7 +18,7 @@ const ROUNDING = 0.01
 /** A delivery while its records are chosen. */
 interface Draft {
   readonly id: number
-  readonly runs: Run[]
+  readonly runs: RecordRun[]
   remaining: number
   count: number
   isIsolated: boolean
@@ -34,7 +34,7 @@ export class QueueLeases {
     this.#backlogs = backlogs
   }
 
-  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+  availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
     let due = 0
     let retryAt = Infinity
     for (const partition of group.partitions) {
@@ -62,7 +62,7 @@ export class QueueLeases {
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
   }
 
-  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
+  lease(group: ConsumerGroup, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
     const state = this.#state
     const { now } = state
     const wanted = Math.min(limit, allowedCount(group, now))
@@ -83,7 +83,7 @@ export class QueueLeases {
     return state.newDelivery(group, { id: ++state.serial, request, runs, isIsolated, worker })
   }
 
-  #addRetries(draft: Draft, group: Group): void {
+  #addRetries(draft: Draft, group: ConsumerGroup): void {
     const state = this.#state
     const candidates = group.partitions.filter((partition) => firstDueAt(partition) <= state.now)
     while (candidates.length > 0 && draft.remaining > 0) {
@@ -102,7 +102,7 @@ export class QueueLeases {
     }
   }
 
-  #addNew(draft: Draft, partition: Partition, { end, keys }: LogRange): void {
+  #addNew(draft: Draft, partition: GroupPartition, { end, keys }: LogRange): void {
     if (partition.seekTo !== undefined) return
     const state = this.#state
     const { group, next: first } = partition
@@ -129,7 +129,7 @@ export class QueueLeases {
 }
 
 /** How many more records `concurrencyMax` and `ratePerSecond` allow. */
-function allowedCount(group: Group, at: number): number {
+function allowedCount(group: ConsumerGroup, at: number): number {
   const { concurrencyMax, ratePerSecond } = group.config
   const free = concurrencyMax === null ? Infinity : concurrencyMax - group.leased
   const due =
@@ -139,20 +139,20 @@ function allowedCount(group: Group, at: number): number {
   return Math.max(0, Math.min(free, due))
 }
 
-function intervalMs({ config }: Group): number {
+function intervalMs({ config }: ConsumerGroup): number {
   return 1_000 / config.ratePerSecond!
 }
 
 /** The slack covers only whole attempts, so a low rate keeps its distances exactly. */
-function rateStartAt(group: Group, at: number): number {
+function rateStartAt(group: ConsumerGroup, at: number): number {
   return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
 }
 
-function firstDueAt({ records, seekTo }: Partition): number {
+function firstDueAt({ records, seekTo }: GroupPartition): number {
   return (seekTo === undefined ? records?.ready.firstMs : undefined) ?? Infinity
 }
 
-function add(draft: Draft, partition: Partition, offset: number): boolean {
+function add(draft: Draft, partition: GroupPartition, offset: number): boolean {
   const fits = appendToRuns(draft.runs, partition.index, offset, GROUP_LIMITS.runsPerDelivery)
   draft.remaining = fits ? draft.remaining - 1 : 0
   draft.count += Number(fits)

@@ -3,9 +3,9 @@ import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
 import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
-import { recordsOf, toRuns, verdictsOf, type Outcome } from './runs.ts'
+import { recordsInRuns, toRuns, verdictsOf, type RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Delivery, Group, Partition } from './state.ts'
+import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
 /** Decides what happens to the leased records of a queue: acks, nacks, releases, expiries and seeks. */
 export class QueueRecords {
@@ -18,14 +18,14 @@ export class QueueRecords {
   }
 
   held({ group, id, runs }: Delivery): RecordId[] {
-    return recordsOf(runs).filter((record) => isLeasedTo(find(group, record), id))
+    return recordsInRuns(runs).filter((record) => isLeasedTo(find(group, record), id))
   }
 
-  attempt(partition: Partition, offset: number): number {
+  attempt(partition: GroupPartition, offset: number): number {
     return partition.records!.get(offset)!.attempts
   }
 
-  settle(group: Group, command: SettleCommand): Results['settle'] {
+  settle(group: ConsumerGroup, command: SettleCommand): Results['settle'] {
     const delivery = this.#state.deliveryOf(group, command.delivery)
     const { verdicts, foreign: lost } = verdictsOf(command)
     const remaining: RecordId[] = []
@@ -52,10 +52,10 @@ export class QueueRecords {
 
   /** Returns false if the delivery has lost the record. A repetition returns true again. */
   settleRecord(
-    group: Group,
+    group: ConsumerGroup,
     delivery: number,
     { partition: index, offset }: RecordId,
-    outcome: Outcome,
+    outcome: RecordOutcome,
   ): boolean {
     const partition = group.partitions[index]
     if (partition === undefined) return false
@@ -75,7 +75,11 @@ export class QueueRecords {
   }
 
   /** Returns the new end of the lease, unless the delivery has no record left to work on. */
-  extend(group: Group, { delivery: id }: SettleCommand, remaining: readonly RecordId[]): number | undefined {
+  extend(
+    group: ConsumerGroup,
+    { delivery: id }: SettleCommand,
+    remaining: readonly RecordId[],
+  ): number | undefined {
     const state = this.#state
     const delivery = state.deliveryOf(group, id)
     if (delivery !== undefined)
@@ -100,7 +104,7 @@ export class QueueRecords {
   }
 
   /** Parks those of the records that are waiting or leased, and counts them. A worker that finishes one can still acknowledge it. */
-  park(group: Group, records: readonly RecordId[]): number {
+  park(group: ConsumerGroup, records: readonly RecordId[]): number {
     const state = this.#state
     const taken = new Map<Delivery, RecordId[]>()
     let count = 0
@@ -119,7 +123,7 @@ export class QueueRecords {
       if (isTrimmed) state.countLost(group, 1)
       if (record.state !== 'leased') continue
       const delivery = state.deliveries.get(record.delivery)!
-      if (!taken.has(delivery)) taken.set(delivery, recordsOf(delivery.taken ?? []))
+      if (!taken.has(delivery)) taken.set(delivery, recordsInRuns(delivery.taken ?? []))
       taken.get(delivery)!.push(id)
     }
     for (const [delivery, ids] of taken) {
@@ -131,7 +135,7 @@ export class QueueRecords {
   }
 
   /** Ends an unsuccessful lease of a record. */
-  retry(partition: Partition, offset: number, record: OpenRecord, outcome: Outcome): void {
+  retry(partition: GroupPartition, offset: number, record: OpenRecord, outcome: RecordOutcome): void {
     const state = this.#state
     const { group } = partition
     const set = (change: Partial<OpenRecord>): void =>
@@ -165,7 +169,7 @@ export class QueueRecords {
    * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that are not
    * parked. The seek waits for the leases that it ends. Otherwise two workers could hold the same record.
    */
-  seek(partition: Partition, offset: number): void {
+  seek(partition: GroupPartition, offset: number): void {
     partition.seekTo = offset
     partition.releaseBy = undefined
     for (const { expiresAt } of this.#soughtDeliveries(partition))
@@ -175,7 +179,7 @@ export class QueueRecords {
   }
 
   /** The position runs ahead of the records that wait for their key. A seek to it means to skip them, like all earlier new ones. */
-  skipUntried(partition: Partition): void {
+  skipUntried(partition: GroupPartition): void {
     this.#backlogs.seek(partition, Infinity)
     this.#state.closeRecords(
       partition,
@@ -184,7 +188,7 @@ export class QueueRecords {
   }
 
   /** A delivery that also has other records is still extended, so the seek takes its records away at `releaseBy`. */
-  finishSeek(partition: Partition): void {
+  finishSeek(partition: GroupPartition): void {
     const state = this.#state
     const { group, index, seekTo } = partition
     if (seekTo === undefined) return
@@ -207,12 +211,12 @@ export class QueueRecords {
   }
 
   /** The time until every waiting seek has taken effect. */
-  seekWaitMs({ mode, partitions }: Group): number {
+  seekWaitMs({ mode, partitions }: ConsumerGroup): number {
     const { now } = this.#state
     return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
   }
 
-  skipTrimmed(partition: Partition): void {
+  skipTrimmed(partition: GroupPartition): void {
     this.#backlogs.trim(partition)
     if (partition.next >= partition.start) return
     this.#state.countLost(partition.group, partition.start - partition.next)
@@ -221,7 +225,7 @@ export class QueueRecords {
   }
 
   /** Undoes the expiry of a record that no other delivery has had since. */
-  #revive(group: Group, delivery: number, id: RecordId): boolean {
+  #revive(group: ConsumerGroup, delivery: number, id: RecordId): boolean {
     const partition = group.partitions[id.partition]
     const record = find(group, id)
     if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
@@ -250,7 +254,7 @@ export class QueueRecords {
     }
   }
 
-  #soughtDeliveries(partition: Partition): Set<Delivery> {
+  #soughtDeliveries(partition: GroupPartition): Set<Delivery> {
     const { group, index, records } = partition
     const deliveries = new Set<Delivery>()
     for (const [offset, { state, delivery }] of records?.byOffset ?? [])
@@ -260,7 +264,7 @@ export class QueueRecords {
   }
 }
 
-function find(group: Group, { partition, offset }: RecordId): OpenRecord | undefined {
+function find(group: ConsumerGroup, { partition, offset }: RecordId): OpenRecord | undefined {
   return group.partitions[partition]?.records?.get(offset)
 }
 
@@ -275,12 +279,12 @@ function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {
 }
 
 /** Whether a waiting seek will skip the record, or make it new again. */
-function isSought(group: Group, { partition, offset }: RecordId): boolean {
+function isSought(group: ConsumerGroup, { partition, offset }: RecordId): boolean {
   const { seekTo, next } = group.partitions[partition]!
   return seekTo !== undefined && (offset >= seekTo || seekTo > next)
 }
 
-function hasSoughtLease({ group, index, records }: Partition): boolean {
+function hasSoughtLease({ group, index, records }: GroupPartition): boolean {
   for (const [offset, { state }] of records?.byOffset ?? [])
     if (state === 'leased' && isSought(group, { partition: index, offset })) return true
   return false

@@ -1,19 +1,19 @@
 import type { RecordAction, RecordId } from '../port/status.ts'
-import type { ActCommand, Refusal, ResultOf, Results, UnparkCommand } from './commands.ts'
+import type { ActCommand, ShardRefusal, ResultOf, Results, UnparkCommand } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { parkedRecords } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
-import { recordsOf } from './runs.ts'
+import { recordsInRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import { REQUESTS_REMEMBERED, type Group, type Partition } from './state.ts'
+import { REQUESTS_REMEMBERED, type ConsumerGroup, type GroupPartition } from './state.ts'
 
-const NO_REPLAY: Refusal = {
+const NO_REPLAY: ShardRefusal = {
   error: 'invalid-field',
   detail: 'An ordered group cannot replay parked records, because they would be out of order.',
   hint: 'Dismiss them, or seek back.',
 }
-const NO_ROOM: Refusal = {
+const NO_ROOM: ShardRefusal = {
   error: 'invalid-field',
   detail: 'The group has no room to park these records.',
   hint: 'Dismiss parked records, or raise openMax.',
@@ -31,15 +31,15 @@ export class RecordActions {
     this.#ordered = ordered
   }
 
-  act(group: Group, { request, action, runs }: ActCommand): ResultOf<'act'> {
+  act(group: ConsumerGroup, { request, action, runs }: ActCommand): ResultOf<'act'> {
     return this.#once(group, request, () => {
-      const records = recordsOf(runs)
+      const records = recordsInRuns(runs)
       return this.#refusal(group, action, records) ?? { changed: this.#applyTo(group, action, records) }
     })
   }
 
   /** Only brokers of commit e0c1003c write this command. */
-  unpark(group: Group, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
+  unpark(group: ConsumerGroup, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
     const apply = (action: RecordAction, chosen: readonly RecordId[] | 'all') =>
       this.#applyTo(group, action, chosen === 'all' ? parkedRecords(group, Infinity) : chosen)
     if (group.mode === 'ordered' && replay.length > 0) return NO_REPLAY
@@ -51,9 +51,9 @@ export class RecordActions {
 
   /** A repetition must not reach a record that has meanwhile returned to the same state. */
   #once<Result extends Results['act' | 'unpark']>(
-    group: Group,
+    group: ConsumerGroup,
     request: string,
-    run: () => Result | Refusal,
+    run: () => Result | ShardRefusal,
   ) {
     const repeated = group.actRequests.find(([known]) => known === request)
     if (repeated !== undefined) return repeated[1] as Result
@@ -64,13 +64,17 @@ export class RecordActions {
     return result
   }
 
-  #refusal(group: Group, action: RecordAction, records: readonly RecordId[]): Refusal | undefined {
+  #refusal(
+    group: ConsumerGroup,
+    action: RecordAction,
+    records: readonly RecordId[],
+  ): ShardRefusal | undefined {
     if (group.mode === 'queue') return undefined
     if (action !== 'park') return action === 'replay' ? NO_REPLAY : undefined
     return atPositions(group, records).size > this.#state.room(group) ? NO_ROOM : undefined
   }
 
-  #applyTo(group: Group, action: RecordAction, records: readonly RecordId[]): number {
+  #applyTo(group: ConsumerGroup, action: RecordAction, records: readonly RecordId[]): number {
     if (group.mode === 'queue' && action === 'park') return this.#queue.park(group, records)
     let count = 0
     if (group.mode === 'ordered' && action !== 'dismiss') {
@@ -94,7 +98,7 @@ export class RecordActions {
 }
 
 /** The ordered partitions whose next record is among these. */
-function atPositions({ partitions }: Group, records: readonly RecordId[]): Set<Partition> {
+function atPositions({ partitions }: ConsumerGroup, records: readonly RecordId[]): Set<GroupPartition> {
   return new Set(
     records.flatMap(({ partition, offset }) =>
       partitions[partition]?.next === offset ? partitions[partition] : [],

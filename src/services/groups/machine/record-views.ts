@@ -1,9 +1,9 @@
 // The unfinished records of a group, as an operator sees them. `at` is the coordinator's current shard time.
 import type { RecordState, UnfinishedRecord } from '../port/status.ts'
 import type { OpenRecord } from './open-records.ts'
-import type { Delivery, Group, Partition } from './state.ts'
+import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
-export interface Moment {
+export interface ShardMoment {
   readonly at: number
   /** The same moment in epoch milliseconds. */
   readonly wallMs: number
@@ -17,9 +17,9 @@ export interface Moment {
  * ordered partition, which is not an open record.
  */
 export function visitRecords(
-  group: Group,
+  group: ConsumerGroup,
   states: readonly RecordState[],
-  moment: Moment,
+  moment: ShardMoment,
   visit: (record: UnfinishedRecord, stored: OpenRecord | undefined) => void,
 ): void {
   for (const partition of group.partitions) {
@@ -33,10 +33,10 @@ export function visitRecords(
 }
 
 function viewOf(
-  { index: partition, records }: Partition,
+  { index: partition, records }: GroupPartition,
   offset: number,
   { state, attempts, reason, time, delivery }: OpenRecord,
-  moment: Moment,
+  moment: ShardMoment,
 ): UnfinishedRecord {
   if (state === 'parked') return { partition, offset, state, attempts, reason, parkedAtMs: time }
   if (state === 'leased') {
@@ -65,8 +65,8 @@ function viewOf(
 
 /** Undefined if no worker has tried the record. A member commits only positions, so the start of its work is unknown. */
 function atPosition(
-  { group, index: partition, next: offset, fence, owner, attempts, reason, retryAt }: Partition,
-  moment: Moment,
+  { group, index: partition, next: offset, fence, owner, attempts, reason, retryAt }: GroupPartition,
+  moment: ShardMoment,
 ): UnfinishedRecord | undefined {
   const delivery = moment.deliveryOf(fence)
   const running = { partition, offset, state: 'leased', attempts: attempts + 1, reason } as const
@@ -91,6 +91,6 @@ function atPosition(
   }
 }
 
-function wallOf(shardTime: number, { at, wallMs }: Moment): number {
+function wallOf(shardTime: number, { at, wallMs }: ShardMoment): number {
   return Math.round(wallMs + shardTime - at)
 }

@@ -11,9 +11,9 @@ import {
   type Backlog,
   type Delivery,
   type Entity,
-  type Group,
-  type Member,
-  type Partition,
+  type ConsumerGroup,
+  type GroupMember,
+  type GroupPartition,
 } from './state.ts'
 
 /** In the order of a restore, in which a row needs only the ones before it. */
@@ -33,10 +33,10 @@ const PREFIX = {
 const FIELDS = {
   shard: ['now', 'serial'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
-    'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof Group)[],
-  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof Member)[],
+    'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof ConsumerGroup)[],
+  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof GroupMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
-    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof Partition)[],
+    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof GroupPartition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
     'worker', 'taken'] satisfies (keyof Delivery)[],
   backlog: ['partition', 'key', 'from', 'count', 'wasCut'] satisfies (keyof Backlog)[],
@@ -87,7 +87,7 @@ export class ShardRows {
     if (state.now > 0 || state.serial > 0) head.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
     if (state.tombstones.length > 0) head.push(row(PREFIX.tombstones, state.tombstones))
     const entities: [Entity, Values][] = []
-    const open: [Partition, Records][] = []
+    const open: [GroupPartition, Records][] = []
     for (const group of sortedById(state.groups)) {
       for (const entity of [
         group,
@@ -132,7 +132,7 @@ function row(key: string, values: Values | undefined): Row {
   return { key: Buffer.from(key), value: values && Buffer.from(JSON.stringify(values)) }
 }
 
-function chunkRow({ group, index }: Partition, records: Records | undefined, chunk: number): Row {
+function chunkRow({ group, index }: GroupPartition, records: Records | undefined, chunk: number): Row {
   const spans: Span[] = []
   let previous: OpenRecord | undefined
   for (let step = 0; step < CHUNK_OFFSETS; step++) {
@@ -180,20 +180,23 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       return
     case PREFIX.group: {
       // An earlier version may have stored fewer fields and settings.
-      const fields = unpack<Group>(values, FIELDS.group.slice(0, values.length))
+      const fields = unpack<ConsumerGroup>(values, FIELDS.group.slice(0, values.length))
       const config = groupSettings.merge(defaultGroupConfig(fields.mode), fields.config)
       return state.addGroup(Object.assign(newGroup(fields), fields, { config }))
     }
     case PREFIX.member:
       return state.addMember({
-        ...unpack<Member>(values, FIELDS.member),
+        ...unpack<GroupMember>(values, FIELDS.member),
         kind: 'member',
         group,
         partitions: new Set(),
       })
     case PREFIX.partition: {
       if (index >= group.partitions.length) state.addPartitions(group, index + 1)
-      const partition = Object.assign(group.partitions[index]!, unpack<Partition>(values, FIELDS.partition))
+      const partition = Object.assign(
+        group.partitions[index]!,
+        unpack<GroupPartition>(values, FIELDS.partition),
+      )
       if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
       return state.save(partition)
     }

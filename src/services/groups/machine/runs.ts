@@ -1,17 +1,22 @@
 // Converts between single records and the runs in which commands name them.
 import type { Failure } from '../port/groups.ts'
 import type { RecordId } from '../port/status.ts'
-import type { Run, SettleCommand } from './commands.ts'
+import type { RecordRun, SettleCommand } from './commands.ts'
 
 /** Merges neighbours, and keeps the order. */
-export function toRuns(records: readonly RecordId[]): Run[] {
-  const runs: Run[] = []
+export function toRuns(records: readonly RecordId[]): RecordRun[] {
+  const runs: RecordRun[] = []
   for (const { partition, offset } of records) appendToRuns(runs, partition, offset)
   return runs
 }
 
 /** Returns false if the record would need more than `runsMax` runs. */
-export function appendToRuns(runs: Run[], partition: number, offset: number, runsMax = Infinity): boolean {
+export function appendToRuns(
+  runs: RecordRun[],
+  partition: number,
+  offset: number,
+  runsMax = Infinity,
+): boolean {
   const last = runs.at(-1)
   if (last?.[0] === partition && last[1] + last[2] === offset)
     runs[runs.length - 1] = [partition, last[1], last[2] + 1]
@@ -20,44 +25,44 @@ export function appendToRuns(runs: Run[], partition: number, offset: number, run
   return true
 }
 
-export function recordsOf(runs: readonly Run[]): RecordId[] {
+export function recordsInRuns(runs: readonly RecordRun[]): RecordId[] {
   const records: RecordId[] = []
   for (const [partition, first, count] of runs)
     for (let offset = first; offset < first + count; offset++) records.push({ partition, offset })
   return records
 }
 
-export type Outcome = NonNullable<SettleCommand['rest']>
+export type RecordOutcome = NonNullable<SettleCommand['rest']>
 
 /** What a settle command says about one record of its delivery. */
-export interface Verdict {
+export interface RecordVerdict {
   readonly id: RecordId
-  outcome: Outcome | undefined
+  outcome: RecordOutcome | undefined
   /** False if the outcome comes from `rest`. */
   isNamed: boolean
 }
 
 /** One verdict for each record of `runs`, and the named records that are not among them. */
-export function verdictsOf(command: SettleCommand): { verdicts: Verdict[]; foreign: RecordId[] } {
+export function verdictsOf(command: SettleCommand): { verdicts: RecordVerdict[]; foreign: RecordId[] } {
   const { runs, rest, ack = [], release = [], nack = [] } = command
-  const verdicts = recordsOf(runs).map((id): Verdict => ({ id, outcome: rest, isNamed: false }))
+  const verdicts = recordsInRuns(runs).map((id): RecordVerdict => ({ id, outcome: rest, isNamed: false }))
   const foreign: RecordId[] = []
   const name = (
     { partition, offset, delayMs, reason, park }: RecordId & Failure,
-    as: Outcome['as'],
+    as: RecordOutcome['as'],
   ): void => {
     const index = indexIn(runs, partition, offset)
     if (index === undefined) return void foreign.push({ partition, offset })
     verdicts[index]!.outcome = { as, delayMs, reason, park }
     verdicts[index]!.isNamed = true
   }
-  for (const record of recordsOf(ack)) name(record, 'done')
-  for (const record of recordsOf(release)) name({ ...record, delayMs: command.delayMs }, 'released')
+  for (const record of recordsInRuns(ack)) name(record, 'done')
+  for (const record of recordsInRuns(release)) name({ ...record, delayMs: command.delayMs }, 'released')
   for (const record of nack) name(record, 'failed')
   return { verdicts, foreign }
 }
 
-function indexIn(runs: readonly Run[], partition: number, offset: number): number | undefined {
+function indexIn(runs: readonly RecordRun[], partition: number, offset: number): number | undefined {
   let before = 0
   for (const [ofRun, first, count] of runs) {
     if (ofRun === partition && offset >= first && offset < first + count) return before + offset - first

@@ -9,19 +9,19 @@ import type { GroupStatus } from '../port/status.ts'
 import { checkCommand } from './command-checks.ts'
 import {
   isRefusal,
-  type Command,
+  type ShardCommand,
   type GroupCommand,
   type Lease,
   type LeaseCommand,
   type LogRange,
   type ResultOf,
-  type Run,
+  type RecordRun,
   type SettleCommand,
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
-import { GroupAdmin } from './group-admin.ts'
+import { ConsumerGroupAdmin } from './group-admin.ts'
 import { KeyBacklogs } from './key-backlogs.ts'
-import { Membership } from './membership.ts'
+import { GroupMembership } from './membership.ts'
 import { OrderedDeliveries } from './ordered-deliveries.ts'
 import { OrderedPartitions } from './ordered-partitions.ts'
 import { isExhausted, unavailable } from './policy.ts'
@@ -32,21 +32,21 @@ import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns } from './runs.ts'
 import { ShardState } from './shard-state.ts'
-import type { Backlog, Delivery, Group } from './state.ts'
+import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
 export interface AppliedEntry {
-  readonly commands: readonly Command[]
+  readonly commands: readonly ShardCommand[]
   /** One for each command. */
   readonly results: readonly ResultOf[]
   /** The groups that a command or a deadline changed, including deleted ones. */
-  readonly changed: ReadonlySet<Group>
+  readonly changed: ReadonlySet<ConsumerGroup>
   /** Those of them whose members may see something new, apart from positions. */
-  readonly reassigned: ReadonlySet<Group>
+  readonly reassigned: ReadonlySet<ConsumerGroup>
 }
 
 const NO_COMMANDS: AppliedEntry = { commands: [], results: [], changed: new Set(), reassigned: new Set() }
-const COMMANDS_OF_CONSUMERS = new Set<Command['kind']>(['lease', 'settle', 'join', 'commit'])
+const COMMANDS_OF_CONSUMERS = new Set<ShardCommand['kind']>(['lease', 'settle', 'join', 'commit'])
 /** A finer `usedAtMs` would rewrite the group's row with every entry. */
 const USED_AT_STEP_MS = 1_000
 
@@ -61,9 +61,9 @@ function assemble(stored: readonly Row[]) {
     partitions,
     backlogs,
     rows: new ShardRows(state, stored),
-    admin: new GroupAdmin(state, { queue, ordered: partitions }),
+    admin: new ConsumerGroupAdmin(state, { queue, ordered: partitions }),
     actions: new RecordActions(state, queue, partitions),
-    membership: new Membership(state, partitions),
+    membership: new GroupMembership(state, partitions),
     leases: { queue: new QueueLeases(state, backlogs), ordered },
     deliveries: { queue, ordered },
   }
@@ -83,20 +83,20 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.state.deadlines.firstMs
   }
 
-  group(id: number): Group | undefined {
+  group(id: number): ConsumerGroup | undefined {
     return this.#parts.state.groups.get(id)
   }
 
-  find(topicId: string, name: string): Group | undefined {
+  find(topicId: string, name: string): ConsumerGroup | undefined {
     return this.#parts.state.topics.get(topicId)?.get(name)
   }
 
-  delivery(group: Group, id: number): Delivery | undefined {
+  delivery(group: ConsumerGroup, id: number): Delivery | undefined {
     return this.#parts.state.deliveryOf(group, id)
   }
 
   /** In no particular order. */
-  groups(topicId?: string): Group[] {
+  groups(topicId?: string): ConsumerGroup[] {
     const { groups, topics } = this.#parts.state
     return [...((topicId === undefined ? groups : topics.get(topicId))?.values() ?? [])]
   }
@@ -106,7 +106,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
-  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+  availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
     if (group.paused) return unavailable('paused')
     return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now))
   }
@@ -117,11 +117,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   /** Whether the group may open a new record of this partition. */
-  hasRoom(group: Group, partition: number): boolean {
+  hasRoom(group: ConsumerGroup, partition: number): boolean {
     return this.#parts.state.roomForNew(group, group.partitions[partition]) > 0
   }
 
-  blockedBy(group: Group): GroupStatus['blockedBy'] {
+  blockedBy(group: ConsumerGroup): GroupStatus['blockedBy'] {
     const { state } = this.#parts
     if (group.partitions.every((partition) => state.roomForNew(group, partition) > 0)) return undefined
     // An ordered group needs room only to park a failing record.
@@ -155,7 +155,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.rows.all()
   }
 
-  /** Replaces every `Group` object. */
+  /** Replaces every `ConsumerGroup` object. */
   restore(rows: readonly Row[]): void {
     this.#parts = assemble(rows)
   }
@@ -170,7 +170,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     membership.rebalancePending()
   }
 
-  #execute(command: Command): ResultOf {
+  #execute(command: ShardCommand): ResultOf {
     const { state, admin, membership } = this.#parts
     if (command.kind === 'tick') return {}
     if (command.kind === 'create') return admin.create(command)
@@ -195,7 +195,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return result
   }
 
-  #executeIn(group: Group, command: GroupCommand): ResultOf {
+  #executeIn(group: ConsumerGroup, command: GroupCommand): ResultOf {
     const { admin, membership, backlogs } = this.#parts
     switch (command.kind) {
       case 'lease':
@@ -228,7 +228,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     }
   }
 
-  #settle(group: Group, command: SettleCommand): ResultOf<'settle'> {
+  #settle(group: ConsumerGroup, command: SettleCommand): ResultOf<'settle'> {
     const { state, deliveries } = this.#parts
     if (command.unlessRepeated === true) {
       // An expired delivery no longer shows whether it was repeated.
@@ -239,7 +239,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return deliveries[group.mode].settle(group, command)
   }
 
-  #lease(group: Group, command: LeaseCommand): ResultOf<'lease'> {
+  #lease(group: ConsumerGroup, command: LeaseCommand): ResultOf<'lease'> {
     const { state, admin, leases } = this.#parts
     const known = group.deliveries.get(command.request)
     if (known !== undefined) {
@@ -259,7 +259,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   #describe(delivery: Delivery, isRepeat: boolean): Lease {
     const { group, id, expiresAt, isIsolated } = delivery
     const rules = this.#parts.deliveries[group.mode]
-    const runs: Run[] = []
+    const runs: RecordRun[] = []
     const attempts: number[] = []
     for (const { partition, offset } of rules.held(delivery)) {
       // Earlier settlements can split a delivery into more runs than a token holds.

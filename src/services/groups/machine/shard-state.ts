@@ -7,9 +7,9 @@ import {
   type Backlog,
   type Delivery,
   type Entity,
-  type Group,
-  type Member,
-  type Partition,
+  type ConsumerGroup,
+  type GroupMember,
+  type GroupPartition,
 } from './state.ts'
 
 /** The open records of this many offsets share a row. It is part of the stored format. */
@@ -20,7 +20,7 @@ const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
 const OPEN_OF_SMALL_GROUP = 100
 
 /** Replicas must handle equal deadlines in the same order, however their heaps were built. */
-function compareTimed(a: Delivery | Partition, b: Delivery | Partition): number {
+function compareTimed(a: Delivery | GroupPartition, b: Delivery | GroupPartition): number {
   if (a.kind === 'delivery') return b.kind === 'delivery' ? a.id - b.id : -1
   return b.kind === 'delivery' ? 1 : a.group.id - b.group.id || a.index - b.index
 }
@@ -35,19 +35,19 @@ export class ShardState {
   /** The create requests of the most recently deleted groups. */
   tombstones: readonly string[] = []
 
-  readonly groups = new Map<number, Group>()
+  readonly groups = new Map<number, ConsumerGroup>()
   /** By topic id and name. */
-  readonly topics = new Map<string, Map<string, Group>>()
+  readonly topics = new Map<string, Map<string, ConsumerGroup>>()
   readonly deliveries = new Map<number, Delivery>()
   readonly deadlines = new DeadlineHeap(compareTimed)
   readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
 
   /** Rows to write (true) or to delete (false). */
   readonly dirty = new Map<Entity, boolean>()
-  readonly dirtyChunks = new Map<Partition, Set<number>>()
+  readonly dirtyChunks = new Map<GroupPartition, Set<number>>()
   /** Of the current entry: see `AppliedEntry`. */
-  changed = new Set<Group>()
-  reassigned = new Set<Group>()
+  changed = new Set<ConsumerGroup>()
+  reassigned = new Set<ConsumerGroup>()
 
   /** Must follow every change of a stored field. */
   save(entity: Entity): void {
@@ -59,14 +59,14 @@ export class ShardState {
     else this.deadlines.set(entity, dueAt)
   }
 
-  addGroup(group: Group): void {
+  addGroup(group: ConsumerGroup): void {
     this.groups.set(group.id, group)
-    const named = this.topics.get(group.topicId) ?? new Map<string, Group>()
+    const named = this.topics.get(group.topicId) ?? new Map<string, ConsumerGroup>()
     this.topics.set(group.topicId, named.set(group.name, group))
     this.save(group)
   }
 
-  removeGroup(group: Group): void {
+  removeGroup(group: ConsumerGroup): void {
     for (const delivery of group.deliveries.values()) this.removeDelivery(delivery)
     for (const member of group.members.values()) this.removeMember(member)
     for (const partition of group.partitions) {
@@ -86,7 +86,7 @@ export class ShardState {
   }
 
   /** Adds partitions until there are `count`. */
-  addPartitions(group: Group, count: number): void {
+  addPartitions(group: ConsumerGroup, count: number): void {
     const { length } = group.partitions
     const added = Array.from({ length: count - length }, (_, index) => newPartition(group, length + index))
     group.partitions = group.partitions.concat(added)
@@ -94,13 +94,13 @@ export class ShardState {
     for (const partition of added) this.save(partition)
   }
 
-  addMember(member: Member): void {
+  addMember(member: GroupMember): void {
     member.group.members.set(member.name, member)
     this.totals.members++
     this.save(member)
   }
 
-  removeMember(member: Member): void {
+  removeMember(member: GroupMember): void {
     member.group.members.delete(member.name)
     this.totals.members--
     this.#markDirty(member, false)
@@ -108,7 +108,7 @@ export class ShardState {
 
   /** A delivery whose lease begins now. The caller adds it. */
   newDelivery(
-    group: Group,
+    group: ConsumerGroup,
     {
       id,
       request,
@@ -154,7 +154,7 @@ export class ShardState {
     this.#markDirty(backlog, false)
   }
 
-  deliveryOf(group: Group, id: number): Delivery | undefined {
+  deliveryOf(group: ConsumerGroup, id: number): Delivery | undefined {
     const delivery = this.deliveries.get(id)
     return delivery?.group === group ? delivery : undefined
   }
@@ -168,7 +168,7 @@ export class ShardState {
   }
 
   /** Undefined closes the record. */
-  setRecord(partition: Partition, offset: number, record: OpenRecord | undefined): void {
+  setRecord(partition: GroupPartition, offset: number, record: OpenRecord | undefined): void {
     const { group } = partition
     const records = (partition.records ??= new OpenRecords())
     const old = records.set(offset, record)
@@ -183,13 +183,13 @@ export class ShardState {
   }
 
   /** Returns how many records it closed. Going backwards avoids shifting the lane of a key. */
-  closeRecords(partition: Partition, isChosen: (offset: number, record: OpenRecord) => boolean): number {
+  closeRecords(partition: GroupPartition, isChosen: (offset: number, record: OpenRecord) => boolean): number {
     const chosen = [...(partition.records?.byOffset ?? [])].filter((entry) => isChosen(...entry)).reverse()
     for (const [offset] of chosen) this.setRecord(partition, offset, undefined)
     return chosen.length
   }
 
-  #clearRecords(partition: Partition): void {
+  #clearRecords(partition: GroupPartition): void {
     const { group, records } = partition
     if (records === undefined) return
     for (const offset of records.byOffset.keys()) this.#markChunk(partition, offset)
@@ -201,13 +201,13 @@ export class ShardState {
   }
 
   /** How many more records the group may open. */
-  room({ open, config }: Group): number {
+  room({ open, config }: ConsumerGroup): number {
     const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
     return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
   }
 
   /** Whether the shard's limit leaves the group less room than its own `openMax` does. */
-  isLimitedByShard(group: Group): boolean {
+  isLimitedByShard(group: ConsumerGroup): boolean {
     return this.room(group) < group.config.openMax - group.open
   }
 
@@ -215,7 +215,7 @@ export class ShardState {
    * Each backlog keeps a place for its next record, which new records would otherwise always take. The last tenth of
    * `openMax` is for the partitions that have less than their share, so that one whose records all fail cannot stop them.
    */
-  roomForNew(group: Group, partition: Partition | undefined): number {
+  roomForNew(group: ConsumerGroup, partition: GroupPartition | undefined): number {
     const { config, partitions, backlogCount } = group
     const room = this.room(group) - backlogCount
     const ownRoom = Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
@@ -223,13 +223,13 @@ export class ShardState {
     return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
   }
 
-  countLost(group: Group, count: number): void {
+  countLost(group: ConsumerGroup, count: number): void {
     group.lost += count
     this.save(group)
   }
 
   /** The next lease begins after this partition. */
-  passTurn({ group, index }: Partition): void {
+  passTurn({ group, index }: GroupPartition): void {
     const turn = (index + 1) % group.partitions.length
     if (turn === group.turn) return
     group.turn = turn
@@ -241,7 +241,7 @@ export class ShardState {
     this.changed.add(entity.kind === 'group' ? entity : entity.group)
   }
 
-  #markChunk(partition: Partition, offset: number): void {
+  #markChunk(partition: GroupPartition, offset: number): void {
     let chunks = this.dirtyChunks.get(partition)
     if (chunks === undefined) this.dirtyChunks.set(partition, (chunks = new Set()))
     chunks.add(Math.floor(offset / CHUNK_OFFSETS))

@@ -2,14 +2,14 @@
 // A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
 import type { Silence } from '../port/groups.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
-import type { Results, Run } from './commands.ts'
+import type { Results, RecordRun } from './commands.ts'
 import type { OpenRecords } from './open-records.ts'
 import type { FenceCause, GroupCounters } from './views.ts'
 
 /** A repetition arrives within seconds, so a short memory is enough. */
 export const REQUESTS_REMEMBERED = 8
 
-export interface Group {
+export interface ConsumerGroup {
   readonly kind: 'group'
   readonly id: number
   readonly topicId: string
@@ -35,8 +35,8 @@ export interface Group {
   rateAt: number
 
   // The remaining fields are not part of the group's row.
-  partitions: readonly Partition[]
-  readonly members: Map<string, Member>
+  partitions: readonly GroupPartition[]
+  readonly members: Map<string, GroupMember>
   /** By request. */
   readonly deliveries: Map<string, Delivery>
   open: number
@@ -47,9 +47,9 @@ export interface Group {
   readonly counters: GroupCounters
 }
 
-export interface Partition {
+export interface GroupPartition {
   readonly kind: 'partition'
-  readonly group: Group
+  readonly group: ConsumerGroup
   readonly index: number
   /** Ordered: the committed position. Queue: the first offset that was never opened. */
   next: number
@@ -89,7 +89,7 @@ export interface Partition {
 /** The records of one key between `from` and the partition's `next`, none of which is open yet. See key-backlogs.ts. */
 export interface Backlog {
   readonly kind: 'backlog'
-  readonly group: Group
+  readonly group: ConsumerGroup
   readonly partition: number
   readonly key: number
   from: number
@@ -99,9 +99,9 @@ export interface Backlog {
   wasCut: boolean
 }
 
-export interface Member {
+export interface GroupMember {
   readonly kind: 'member'
-  readonly group: Group
+  readonly group: ConsumerGroup
   /** A serial number, so it also orders members by age. */
   readonly id: number
   readonly name: string
@@ -110,18 +110,18 @@ export interface Member {
   former: readonly string[]
   /** It is stopping, so its share of the partitions is 0. */
   isDraining?: true | undefined
-  /** Derived from `Partition.owner`. */
-  readonly partitions: Set<Partition>
+  /** Derived from `GroupPartition.owner`. */
+  readonly partitions: Set<GroupPartition>
 }
 
 /** Records under one lease. It exists while it holds at least one. */
 export interface Delivery {
   readonly kind: 'delivery'
-  readonly group: Group
+  readonly group: ConsumerGroup
   readonly id: number
   readonly request: string
   /** As first leased. */
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordRun[]
   readonly isIsolated: boolean
   readonly leasedAt: number
   /** A name for operators. */
@@ -130,15 +130,15 @@ export interface Delivery {
   /** Its lease command came again, so more than one call may have handed it to the client. */
   wasRepeated?: true | undefined
   /** The records that an operator took away. The worker still counts them as its own. */
-  taken?: readonly Run[] | undefined
+  taken?: readonly RecordRun[] | undefined
 }
 
 /** Each has a row of its own. */
-export type Entity = Group | Partition | Member | Delivery | Backlog
+export type Entity = ConsumerGroup | GroupPartition | GroupMember | Delivery | Backlog
 
 export function newGroup(
-  fields: Pick<Group, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
-): Group {
+  fields: Pick<ConsumerGroup, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
+): ConsumerGroup {
   return {
     kind: 'group',
     id: fields.id,
@@ -169,7 +169,7 @@ export function newGroup(
   }
 }
 
-export function newPartition(group: Group, index: number): Partition {
+export function newPartition(group: ConsumerGroup, index: number): GroupPartition {
   return {
     kind: 'partition',
     group,
@@ -200,6 +200,6 @@ export function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T
   return [...map.values()].sort((a, b) => a.id - b.id)
 }
 
-export function sortedPartitions(member: Member): Partition[] {
+export function sortedPartitions(member: GroupMember): GroupPartition[] {
   return [...member.partitions].sort((a, b) => a.index - b.index)
 }

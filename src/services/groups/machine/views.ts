@@ -35,7 +35,7 @@ export interface MemberView extends LeaseTerms {
   readonly partitions: readonly OwnedPartition[]
 }
 
-export interface PartitionView extends Omit<GroupPartitionStatus, 'oldestAtMs'> {
+export interface GroupPartitionView extends Omit<GroupPartitionStatus, 'oldestAtMs'> {
   /** The oldest record that counts as lag. */
   readonly oldestOffset: number | undefined
 }

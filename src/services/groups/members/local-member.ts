@@ -7,7 +7,12 @@ import { digestOf, type Joined, type MemberBeat, type MemberId } from '../coordi
 import type { OwnedPartition } from '../machine/views.ts'
 import { CommitQueue } from './commit-queue.ts'
 import { HeldPartitions, SAFE_SHARE } from './held-partitions.ts'
-import { retryDelayMs, type Beating, type Report, type ShardHeartbeats } from './shard-heartbeats.ts'
+import {
+  coordinatorRetryMs,
+  type Beating,
+  type MemberReport,
+  type ShardHeartbeats,
+} from './shard-heartbeats.ts'
 
 const INTERVAL_MS_MAX = 10_000
 /** A renewal is due while this much of the lease is left, so that even the shortest lease outlasts an election. */
@@ -17,7 +22,7 @@ const PROOF_MS = 2_000
 const COMMIT_RETRIES_MS_MAX = 30_000
 
 /** A successful join. */
-export interface Admission {
+export interface AcceptedJoin {
   readonly id: MemberId
   readonly sentAtMs: number
   readonly reply: Joined
@@ -28,7 +33,7 @@ interface MemberLink {
   readonly clock: Clock
   readonly heartbeats: ShardHeartbeats
   /** Joins the same group as a new instance. */
-  rejoin(): Promise<Admission>
+  rejoin(): Promise<AcceptedJoin>
   commit(commit: MemberCommit): Promise<readonly number[]>
   leave(id: MemberId): Promise<void>
   drain(id: MemberId): Promise<void>
@@ -44,7 +49,7 @@ export class LocalMember implements GroupMember, Beating {
   /** Undefined after the member has ended. */
   #listener: MemberListener | undefined
   #id: MemberId
-  #latest: Report
+  #latest: MemberReport
   #config: Pick<Joined, 'paused' | 'leaseMs' | 'timeoutMs'>
   #joinedAtMs = 0
   #renewedAtMs = -Infinity
@@ -56,7 +61,7 @@ export class LocalMember implements GroupMember, Beating {
   #ending: Promise<void> | undefined
   #failure: Error | undefined
 
-  constructor(link: MemberLink, listener: MemberListener, admission: Admission) {
+  constructor(link: MemberLink, listener: MemberListener, admission: AcceptedJoin) {
     this.#link = link
     this.#listener = listener
     this.#id = admission.id
@@ -121,7 +126,7 @@ export class LocalMember implements GroupMember, Beating {
     return Math.max(0, Math.min(intervalMs, this.#renewedAtMs + 2 * intervalMs - this.#link.clock.nowMs()))
   }
 
-  receive(report: Report): void {
+  receive(report: MemberReport): void {
     const { beat, state, sentAtMs, slot } = report
     if (beat.instance !== this.#id.instance || slot < this.#latest.slot) return
     this.#latest = report
@@ -140,7 +145,7 @@ export class LocalMember implements GroupMember, Beating {
     this.#repliedAtMs = this.#link.clock.nowMs()
   }
 
-  #admit(admission: Admission): void {
+  #admit(admission: AcceptedJoin): void {
     this.#id = admission.id
     if (this.#listener === undefined) return
     this.#joinedAtMs = this.#link.clock.nowMs()
@@ -189,7 +194,7 @@ export class LocalMember implements GroupMember, Beating {
         if (!isRetryable(error)) throw error
         if (error.code === 'outcome-unknown') unknownOutcome = error
         if (clock.nowMs() >= giveUpMs) this.fail(unknownOutcome ?? error)
-        else await sleep(clock, retryDelayMs(clock))
+        else await sleep(clock, coordinatorRetryMs(clock))
       }
     }
     throw this.#failure
@@ -207,7 +212,7 @@ export class LocalMember implements GroupMember, Beating {
   }
 }
 
-function reportOf({ id, sentAtMs, reply }: Admission): Report {
+function reportOf({ id, sentAtMs, reply }: AcceptedJoin): MemberReport {
   return {
     beat: { ...id, client: 'new', leased: 0 },
     sentAtMs,

@@ -3,10 +3,10 @@ import type { GroupMember, GroupRef, MemberCommit, MemberListener } from '../por
 import type { GroupId } from '../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
 import type { CoordinatorHost, GroupKey } from '../coordinator/leadership.ts'
-import type { Heartbeat, MemberId } from '../coordinator/member-messages.ts'
+import type { MemberHeartbeat, MemberId } from '../coordinator/member-messages.ts'
 import { groupKey, type ShardRouter } from '../shard-router.ts'
-import { sourceOf } from '../source.ts'
-import { LocalMember, type Admission } from './local-member.ts'
+import { outputSource } from '../source.ts'
+import { LocalMember, type AcceptedJoin } from './local-member.ts'
 import { ShardHeartbeats } from './shard-heartbeats.ts'
 
 type Host = Pick<CoordinatorHost, 'self' | 'clock' | 'newId'>
@@ -24,7 +24,7 @@ function defineCalls(shards: ShardRouter) {
       ({ members }, { key, isResumed, ...member }: Named & { instance: string; isResumed: boolean }) =>
         members.join(key, member, isResumed),
     ),
-    heartbeat: shards.define('groups.heartbeat', 'read-only', ({ members }, heartbeat: Heartbeat) =>
+    heartbeat: shards.define('groups.heartbeat', 'read-only', ({ members }, heartbeat: MemberHeartbeat) =>
       members.heartbeat(heartbeat),
     ),
     commit: shards.define(
@@ -81,7 +81,7 @@ export class Members {
           shards.call(joined, this.#calls.commit, { key: groupKey(joined), member, commit }),
         leave: (id) => shards.call(joined, this.#calls.leave, id),
         drain: (id) => shards.call(joined, this.#calls.drain, id),
-        sourceOf: ({ partition, seekFence }) => sourceOf(shard.group, joined.id, partition, seekFence),
+        sourceOf: ({ partition, seekFence }) => outputSource(shard.group, joined.id, partition, seekFence),
         onEnded: () => this.#members.delete(local),
       },
       listener,
@@ -101,7 +101,7 @@ export class Members {
     for (const member of this.#members) member.fail(this.#stopError)
   }
 
-  async #joinInstance(ref: GroupRef, member: string, isResumed: boolean): Promise<Admission> {
+  async #joinInstance(ref: GroupRef, member: string, isResumed: boolean): Promise<AcceptedJoin> {
     const instance = this.#host.newId()
     const sentAtMs = this.#host.clock.nowMs()
     const reply = await this.#shards.call(ref, this.#calls.join, {

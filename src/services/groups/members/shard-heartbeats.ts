@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../../base/time/clock.ts'
 import { ignoreExpected } from '../coordinator/errors.ts'
-import type { Heartbeat, MemberBeat, MemberReply, MemberState } from '../coordinator/member-messages.ts'
+import type { MemberHeartbeat, MemberBeat, MemberReply, MemberState } from '../coordinator/member-messages.ts'
 
 const RETRY_MS = 250
 /** A request or its reply counts as lost when the reply is this late. */
@@ -10,7 +10,7 @@ const SPACING_MS_PER_MEMBER = 1
 const SPACING_MS_MAX = 500
 
 /** One member's part of a reply. */
-export interface Report extends Pick<MemberReply, 'slot' | 'heldMs'> {
+export interface MemberReport extends Pick<MemberReply, 'slot' | 'heldMs'> {
   readonly beat: Omit<MemberBeat, 'seen'>
   readonly sentAtMs: number
   readonly state: MemberState
@@ -20,10 +20,10 @@ export interface Beating {
   beat(): MemberBeat
   /** How long the reply to a heartbeat that is sent now may take. */
   waitMs(): number
-  receive(report: Report): void
+  receive(report: MemberReport): void
 }
 
-type Send = (heartbeat: Omit<Heartbeat, 'broker'>) => Promise<MemberReply>
+type Send = (heartbeat: Omit<MemberHeartbeat, 'broker'>) => Promise<MemberReply>
 
 /** Keeps one heartbeat waiting at a coordinator, for all members that this broker serves in the shard. */
 export class ShardHeartbeats {
@@ -79,11 +79,12 @@ export class ShardHeartbeats {
       for (const [index, member] of members.entries())
         member.receive({ beat: beats[index]!, state: states[index]!, sentAtMs, slot, heldMs })
     }
-    if (number === this.#sentCount) this.#beatWithin(reply === undefined ? retryDelayMs(this.#clock) : 0)
+    if (number === this.#sentCount)
+      this.#beatWithin(reply === undefined ? coordinatorRetryMs(this.#clock) : 0)
   }
 }
 
 /** Random, so that the callers of a failed coordinator do not all reach its successor at once. */
-export function retryDelayMs(clock: Clock): number {
+export function coordinatorRetryMs(clock: Clock): number {
   return RETRY_MS * (0.5 + clock.random())
 }

@@ -42,7 +42,7 @@ export interface DuplicateView {
   readonly nextOffset: number
 }
 
-export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
+export type DuplicateVerdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
 
 /** Decides whether the batch is already stored (docs/protocol-leaders.md#deduplication). A pure function. */
 export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
@@ -60,7 +60,7 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
 }
 
 /** Checks for a duplicate before the expected offset, so that retrying a successful conditional append succeeds. */
-export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): Verdict {
+export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): DuplicateVerdict {
   const decision = decide(view, batch, atMs)
   if (decision.kind !== 'append' || batch.expectedOffset === undefined) return decision
   return batch.expectedOffset === view.nextOffset

@@ -4,7 +4,13 @@ import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { decodeTrim } from '../../../consensus/paxos/trim/trim-body.ts'
 import type { OffsetMark, Row } from '../../../replication/storage/log-store.ts'
-import { batchOf, decideAppend, type DuplicateView, type OfferedBatch, type Verdict } from './duplicates.ts'
+import {
+  batchOf,
+  decideAppend,
+  type DuplicateView,
+  type OfferedBatch,
+  type DuplicateVerdict,
+} from './duplicates.ts'
 import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
 import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../../../replication/replica/state-machine.ts'
@@ -13,7 +19,7 @@ import { nextAppendTime, TimeSteps } from './time-steps.ts'
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =
   | ({ readonly kind: 'appended' } & OffsetMark)
-  | Exclude<Verdict, { readonly kind: 'append' }>
+  | Exclude<DuplicateVerdict, { readonly kind: 'append' }>
   | { readonly kind: 'control' }
 
 const CONTROL: AppliedBatch = { kind: 'control' }

@@ -12,7 +12,7 @@ export function intervalAt(timeMs: number): number {
 }
 
 /** The records that one leader appended in consecutive intervals. */
-export interface Run {
+export interface RateRun {
   readonly leader: BrokerId
   first: number
   readonly counts: number[]
@@ -25,7 +25,7 @@ export interface Run {
 export class RateHistory {
   /** All records that were appended after this time are counted. */
   readonly completeFromMs: number
-  #runs: Run[] = []
+  #runs: RateRun[] = []
 
   constructor(completeFromMs: number) {
     this.completeFromMs = completeFromMs
@@ -45,7 +45,7 @@ export class RateHistory {
   }
 
   /** The runs that are still remembered in the interval `now`. */
-  runs(now: number): readonly Readonly<Run>[] {
+  runs(now: number): readonly Readonly<RateRun>[] {
     if (this.#runs.length > 0) this.#expire(now)
     return this.#runs
   }
@@ -62,12 +62,12 @@ export class RateHistory {
   }
 }
 
-function lastOf({ first, counts }: Run): number {
+function lastOf({ first, counts }: RateRun): number {
   return first + counts.length - 1
 }
 
 /** Adds a run to `counts`, whose first element stands for the interval `first`. */
-export function addRun(counts: number[], first: number, run: Pick<Run, 'first' | 'counts'>): void {
+export function addRun(counts: number[], first: number, run: Pick<RateRun, 'first' | 'counts'>): void {
   const shift = run.first - first
   const end = Math.min(counts.length, shift + run.counts.length)
   for (let at = Math.max(0, shift); at < end; at++) counts[at]! += run.counts[at - shift]!
@@ -77,7 +77,7 @@ export function addRun(counts: number[], first: number, run: Pick<Run, 'first' |
  * Records per second over the previous interval and the current one, which is 5 to 10 seconds. A record therefore counts
  * as soon as it is stored.
  */
-export function currentRate(runs: readonly Pick<Run, 'first' | 'counts'>[], nowMs: number): number {
+export function currentRate(runs: readonly Pick<RateRun, 'first' | 'counts'>[], nowMs: number): number {
   if (runs.length === 0) return 0
   const first = intervalAt(nowMs) - 1
   const counts: [number, number] = [0, 0]

@@ -10,7 +10,7 @@ const SEGMENT_BYTES_MIN = 1024 * 1024
 const LOG_PER_TABLE_BYTES = 4
 
 /** The extent of a partition's log at its leader. */
-export interface LogExtent {
+export interface RetainedExtent {
   readonly logStart: Checkpoint
   readonly checkpoints: readonly Checkpoint[]
   /** The end of the applied log. */
@@ -34,9 +34,9 @@ type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'o
  * retains what the topic's settings require and up to a third more. `reached` returns the highest slot that all in-sync
  * voters have; it is called only if something can be trimmed.
  */
-export function nextStep(
+export function nextRetentionStep(
   rules: Rules,
-  extent: LogExtent,
+  extent: RetainedExtent,
   nowMs: number,
   reached: () => number,
 ): RetentionStep {
@@ -57,7 +57,7 @@ const BLOCKED_MS = 1_000
  * The bytes to drop from a log whose first checkpoint is too far away, as it is after retention was set or lowered. While
  * records arrive, cuts are a segment apart, so that the checkpoints that they leave can take over. `isExact` allows no surplus.
  */
-export function surplusBytes(rules: Rules, extent: LogExtent, isExact: boolean): number {
+export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: boolean): number {
   const { bytes, segmentBytes } = boundsOf(rules, extent.tableBytes)
   if (bytes === null || segmentBytes === null) return 0
   const { logStart, checkpoints, end } = extent
@@ -78,7 +78,10 @@ export function isSameRetention(one: Rules, other: Rules): boolean {
   )
 }
 
-export function isFull(rules: Rules, { logStart, end }: Pick<LogExtent, 'logStart' | 'end'>): boolean {
+export function isAtSizeLimit(
+  rules: Rules,
+  { logStart, end }: Pick<RetainedExtent, 'logStart' | 'end'>,
+): boolean {
   const { retentionBytes, onFull } = rules
   return onFull === 'reject' && retentionBytes !== null && end.logBytes - logStart.logBytes >= retentionBytes
 }
@@ -102,7 +105,7 @@ function boundsOf({ retentionMs, retentionBytes, cleanup, onFull }: Rules, table
 }
 
 /** The newest checkpoint below which all records may be deleted. */
-function newestToDrop({ ms, bytes }: Bounds, extent: LogExtent, nowMs: number): Checkpoint | undefined {
+function newestToDrop({ ms, bytes }: Bounds, extent: RetainedExtent, nowMs: number): Checkpoint | undefined {
   const { checkpoints, end, shownFrom } = extent
   return checkpoints.findLast((checkpoint) => {
     const isTooOld = ms !== null && nowMs - checkpoint.lastAppendedAtMs >= ms
@@ -111,7 +114,7 @@ function newestToDrop({ ms, bytes }: Bounds, extent: LogExtent, nowMs: number): 
   })
 }
 
-function isMarkDue({ ms, segmentBytes }: Bounds, extent: LogExtent, nowMs: number): boolean {
+function isMarkDue({ ms, segmentBytes }: Bounds, extent: RetainedExtent, nowMs: number): boolean {
   if (hasAllMarks(extent)) return false
   const { end } = extent
   const newest = newestOf(extent)
@@ -122,16 +125,16 @@ function isMarkDue({ ms, segmentBytes }: Bounds, extent: LogExtent, nowMs: numbe
 }
 
 /** Another checkpoint would displace an existing one. The next trim creates one anyway. */
-function hasAllMarks({ checkpoints }: LogExtent): boolean {
+function hasAllMarks({ checkpoints }: RetainedExtent): boolean {
   return checkpoints.length >= CHECKPOINTS_MAX
 }
 
-function newestOf({ logStart, checkpoints }: LogExtent): Checkpoint {
+function newestOf({ logStart, checkpoints }: RetainedExtent): Checkpoint {
   return checkpoints.at(-1) ?? logStart
 }
 
 /** When the next checkpoint or trim is due if nothing is appended. */
-function nextTimeMs({ ms }: Bounds, extent: LogExtent): number {
+function nextTimeMs({ ms }: Bounds, extent: RetainedExtent): number {
   if (ms === null) return Infinity
   const newest = newestOf(extent)
   const isGrowing = extent.end.offset > newest.offset && !hasAllMarks(extent)

@@ -8,7 +8,14 @@ import type { TopicConfig } from '../../../base/topic-settings.ts'
 import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
-import { ageLimit, isFull, isSameRetention, nextStep, surplusBytes, type LogExtent } from './retention.ts'
+import {
+  ageLimit,
+  isAtSizeLimit,
+  isSameRetention,
+  nextRetentionStep,
+  surplusBytes,
+  type RetainedExtent,
+} from './retention.ts'
 
 const PROPOSE_TIMEOUT_MS = 5_000
 const RETRY_MS = 1_000
@@ -75,7 +82,7 @@ export class Trimming {
 
   /** Error: 'topic-full'. */
   checkRoom(): void {
-    if (this.#config.onFull === 'trim' || !isFull(this.#config, this.#extent())) return
+    if (this.#config.onFull === 'trim' || !isAtSizeLimit(this.#config, this.#extent())) return
     throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
       hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
     })
@@ -100,7 +107,7 @@ export class Trimming {
       ...this.#extent(),
       ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
     }
-    const step = nextStep(this.#config, extent, wallMs, () => this.#reached())
+    const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return void this.#run(() => this.#propose(step.trim, PROPOSE_TIMEOUT_MS))
     // A cut is measured from the log start, so it waits until the records of the last one are freed.
     if (shownFrom <= logStart.offset && (this.#cutBySize(extent) || this.#cutByAge(extent, wallMs))) return
@@ -115,7 +122,7 @@ export class Trimming {
   }
 
   /** Trims between checkpoints if the log is too large. Returns whether that has started. */
-  #cutBySize(extent: LogExtent): boolean {
+  #cutBySize(extent: RetainedExtent): boolean {
     const bytes = surplusBytes(this.#config, extent, this.#isExact.bytes)
     if (bytes === 0) this.#isExact.bytes = false
     const isNew = this.#isExact.bytes || extent.end.logBytes > this.#searchedBytes
@@ -129,7 +136,7 @@ export class Trimming {
   }
 
   /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
-  #cutByAge({ logStart, end }: LogExtent, wallMs: number): boolean {
+  #cutByAge({ logStart, end }: RetainedExtent, wallMs: number): boolean {
     const limit = ageLimit(this.#config)
     if (limit === undefined || end.offset === logStart.offset) return false
     // Timestamps count once the clock has settled, or has itself run steadily for the whole retention.
@@ -163,7 +170,7 @@ export class Trimming {
     })
   }
 
-  #extent(): LogExtent {
+  #extent(): RetainedExtent {
     const { paxos, logBytes } = this.#replica
     const { nextOffset, shownFrom, producerCount, keyCount } = this.#machine
     return {

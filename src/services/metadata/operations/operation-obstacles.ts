@@ -10,25 +10,25 @@ import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../machine/store-replacement.ts'
 
 /** This broker's current view of all brokers, including itself. `Peers` defines both questions. */
-export interface BrokerHealth {
+export interface BrokerConditions {
   isVoting(broker: BrokerId): boolean
   /** A broker whose disk is nearly full receives no new replicas. */
   isFull(broker: BrokerId): boolean
 }
 
 /** What admits requests and places new partitions: a broker counts only while it runs on its registered store. */
-export function registeredHealth(peers: Peers): BrokerHealth {
+export function registeredHealth(peers: Peers): BrokerConditions {
   return { isVoting: peers.isVotingAsRegistered, isFull: peers.isFull }
 }
 
 /** The metadata together with broker health. */
-export interface LiveView extends BrokerHealth {
+export interface LiveView extends BrokerConditions {
   readonly metadata: Metadata
   /** The brokers that may receive replicas. Computed once instead of once per partition. */
   readonly eligible: readonly BrokerId[]
 }
 
-export function liveViewOf(metadata: Metadata, { isVoting, isFull }: BrokerHealth): LiveView {
+export function liveViewOf(metadata: Metadata, { isVoting, isFull }: BrokerConditions): LiveView {
   return { metadata, eligible: metadata.loads().map(({ id }) => id), isVoting, isFull }
 }
 

@@ -9,12 +9,12 @@ import {
   type Topic,
 } from '../../../base/topic.ts'
 import type { Metadata } from '../machine/metadata.ts'
-import type { BrokerHealth } from './operation-obstacles.ts'
+import type { BrokerConditions } from './operation-obstacles.ts'
 import { hasMajority } from './operation-steps.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 
 /** The input of the pure planning functions. */
-export interface ClusterSnapshot {
+export interface PlanningSnapshot {
   topics(): Iterable<Topic>
   /** The brokers that may receive replicas. */
   readonly loads: readonly BrokerLoad[]
@@ -26,7 +26,7 @@ export interface ClusterSnapshot {
   hasMajority(placement: PartitionPlacement): boolean
 }
 
-export function snapshotOf(metadata: Metadata, { isVoting, isFull }: BrokerHealth): ClusterSnapshot {
+export function snapshotOf(metadata: Metadata, { isVoting, isFull }: BrokerConditions): PlanningSnapshot {
   return {
     topics: () => metadata.topics(),
     loads: metadata.loads(),
@@ -54,7 +54,7 @@ type BrokerOperation = Extract<
  */
 export function planChanges(
   subject: BrokerOperation,
-  snapshot: ClusterSnapshot,
+  snapshot: PlanningSnapshot,
   countMax: number,
 ): PlannedChange[] {
   const planned: PlannedChange[] = []
@@ -78,7 +78,7 @@ function targetWithout(
   subject: BrokerOperation,
   topic: Topic,
   { replicas }: PartitionPlacement,
-  snapshot: ClusterSnapshot,
+  snapshot: PlanningSnapshot,
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId[] | undefined {
   const stay = replicas.filter((broker) => broker !== subject.broker)
@@ -99,7 +99,7 @@ function mayShrink(subject: BrokerOperation, topic: Topic): boolean {
 function bestSpare(
   replicas: readonly BrokerId[],
   staying: readonly BrokerId[],
-  snapshot: ClusterSnapshot,
+  snapshot: PlanningSnapshot,
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId | undefined {
   const domains = new Set(staying.map((broker) => snapshot.failureDomainOf(broker)))
@@ -119,7 +119,7 @@ function bestSpare(
  * Plans more replicas for up to `countMax` partitions that have too few, as far as brokers are available. Internal topics
  * grow to the default, because a cluster that began with one broker must not keep them there.
  */
-export function planGrowth(snapshot: ClusterSnapshot, countMax: number): PlannedChange[] {
+export function planGrowth(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const planned: PlannedChange[] = []
   const added = new Map<BrokerId, number>()
   for (const { name, partitions } of snapshot.topics()) {
@@ -146,7 +146,7 @@ export function planGrowth(snapshot: ClusterSnapshot, countMax: number): Planned
 }
 
 /** Whether some replica has no possible target, alive or not, so that waiting cannot help. */
-export function isStuck(subject: BrokerOperation, snapshot: ClusterSnapshot): boolean {
+export function isStuck(subject: BrokerOperation, snapshot: PlanningSnapshot): boolean {
   for (const topic of snapshot.topics()) {
     for (const { replicas } of topic.partitions) {
       if (!replicas.includes(subject.broker) || (replicas.length > 1 && mayShrink(subject, topic))) continue

@@ -8,7 +8,7 @@ import {
   planChanges,
   planGrowth,
   snapshotOf,
-  type ClusterSnapshot,
+  type PlanningSnapshot,
   type PlannedChange,
 } from './operation-plan.ts'
 import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
@@ -200,7 +200,7 @@ export class OperationReconciler {
   /** Begins the next moves of a plan, and ends the operation when the plan has none left. */
   async #followPlan(
     { id, subject }: Operation,
-    plan: (snapshot: ClusterSnapshot, countMax: number) => PlannedChange[],
+    plan: (snapshot: PlanningSnapshot, countMax: number) => PlannedChange[],
   ): Promise<void> {
     const { metadataGroup, wallMs, logger } = this.#host
     const snapshot = this.#snapshot()
@@ -226,7 +226,7 @@ export class OperationReconciler {
   }
 
   /** Moves without a majority may stall forever, so they do not count against the limit. */
-  #freeMoves(snapshot: ClusterSnapshot): number {
+  #freeMoves(snapshot: PlanningSnapshot): number {
     const copying = plannedMoves(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
     return Math.max(0, CHANGES_MAX - copying.length)
   }
@@ -302,7 +302,7 @@ export class OperationReconciler {
     )
   }
 
-  #snapshot(): ClusterSnapshot {
+  #snapshot(): PlanningSnapshot {
     return snapshotOf(this.#host.metadata, this.#host.peers)
   }
 

@@ -6,7 +6,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
-import { liveViewOf, whyWaiting, type LiveView, type BrokerHealth } from './operation-obstacles.ts'
+import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './operation-obstacles.ts'
 import { checkAdmission } from './operation-admission.ts'
 import { snapshotOf } from './operation-plan.ts'
 import { planRebalance } from './rebalance-plan.ts'
@@ -17,9 +17,9 @@ import type { OperationSpec } from '../machine/commands/definition.ts'
 export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
-  readonly #health: BrokerHealth
+  readonly #health: BrokerConditions
 
-  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerHealth) {
+  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerConditions) {
     this.#group = group
     this.#calls = calls
     this.#health = health

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
 import { balanceLeaders } from '../placement/preferred-leaders.ts'
-import type { ClusterSnapshot, PlannedChange } from './operation-plan.ts'
+import type { PlanningSnapshot, PlannedChange } from './operation-plan.ts'
 
 /** A partition, and its replicas after the moves that run or are planned so far. */
 interface Draft {
@@ -13,7 +13,7 @@ interface Draft {
  * Plans up to `countMax` changes towards an even placement (../placement/DESIGN.md#rebalancing). Each one spreads a
  * partition over more failure domains or narrows a gap between two brokers, so planning again and again comes to an end.
  */
-export function planRebalance(snapshot: ClusterSnapshot, countMax: number): PlannedChange[] {
+export function planRebalance(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const drafts: Draft[] = []
   for (const { partitions } of snapshot.topics())
     for (const placement of partitions)
@@ -41,12 +41,12 @@ function scatter(group: number): number {
 
 /** Moves replicas from brokers with many to brokers with few. */
 class ReplicaSpread {
-  readonly #snapshot: ClusterSnapshot
+  readonly #snapshot: PlanningSnapshot
   /** Covers the brokers that may hold replicas. Those on other brokers are left to their drain. */
   readonly #counts: Map<BrokerId, number>
   readonly #takers: readonly BrokerId[]
 
-  constructor(snapshot: ClusterSnapshot, drafts: readonly Draft[]) {
+  constructor(snapshot: PlanningSnapshot, drafts: readonly Draft[]) {
     this.#snapshot = snapshot
     this.#counts = new Map(snapshot.loads.map(({ id }) => [id, 0]))
     this.#takers = [...this.#counts.keys()].filter((id) => snapshot.canTake(id))

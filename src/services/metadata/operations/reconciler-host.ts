@@ -10,7 +10,7 @@ import type { MetadataCommand } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
-import type { BrokerHealth } from './operation-obstacles.ts'
+import type { BrokerConditions } from './operation-obstacles.ts'
 import { recordOf } from './operation-steps.ts'
 
 const PARTITIONS_PER_ROUND = 64
@@ -28,7 +28,7 @@ export interface ReconcilerHost extends Pick<
     readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
   }
   readonly logger: Pick<Logger, 'info'>
-  readonly peers: BrokerHealth
+  readonly peers: BrokerConditions
   readonly metadataGroup: Pick<MetadataGroup, 'isController' | 'voterReplicas' | 'reconfigure'> & {
     submit(command: MetadataCommand): Promise<unknown>
   }

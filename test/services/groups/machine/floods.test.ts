@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command, Lease, ResultOf } from '../../../../src/services/groups/machine/commands.ts'
+import type { ShardCommand, Lease, ResultOf } from '../../../../src/services/groups/machine/commands.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { GROUP_LIMITS } from '../../../../src/services/groups/port/settings.ts'
 import { upTo } from '../../../support/lists.ts'
@@ -12,12 +12,12 @@ const logs = [{ partition: 0, start: 0, end: 1e9 }]
 function flood(
   machine: ShardMachine,
   count: number,
-  command: (index: number) => Command,
+  command: (index: number) => ShardCommand,
 ): readonly ResultOf[] {
   return machine.apply(entryOf(upTo(count).map(command))).results
 }
 
-function lease(group: number, request: string | number, limit: number): Command {
+function lease(group: number, request: string | number, limit: number): ShardCommand {
   return { kind: 'lease', group, request: String(request), limit, logs }
 }
 

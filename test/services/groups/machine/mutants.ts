@@ -1,7 +1,7 @@
 // Deliberate bugs, planted from outside. The random scenarios must detect each of them.
-import { GroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
+import { ConsumerGroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
 import { KeyBacklogs } from '../../../../src/services/groups/machine/key-backlogs.ts'
-import { Membership } from '../../../../src/services/groups/machine/membership.ts'
+import { GroupMembership } from '../../../../src/services/groups/machine/membership.ts'
 import { OpenRecords } from '../../../../src/services/groups/machine/open-records.ts'
 import { OrderedDeliveries } from '../../../../src/services/groups/machine/ordered-deliveries.ts'
 import { OrderedPartitions } from '../../../../src/services/groups/machine/ordered-partitions.ts'
@@ -30,11 +30,11 @@ function around<Owner extends object, Name extends keyof Owner>(
 }
 
 export const MUTANTS: Record<string, Install> = {
-  'a repeated seek is applied again': around(GroupAdmin, 'alter', (alter, group, command) => {
+  'a repeated seek is applied again': around(ConsumerGroupAdmin, 'alter', (alter, group, command) => {
     group.alterRequests = []
     return alter(group, { ...command, ifRevision: undefined })
   }),
-  'an added partition skips its first records': around(GroupAdmin, 'grow', (grow, group, count) => {
+  'an added partition skips its first records': around(ConsumerGroupAdmin, 'grow', (grow, group, count) => {
     const { length } = group.partitions
     grow(group, count)
     for (const partition of group.partitions.slice(length)) partition.next = 8
@@ -59,7 +59,7 @@ export const MUTANTS: Record<string, Install> = {
       return count
     },
   ),
-  'trims are ignored': around(GroupAdmin, 'trim', () => {}),
+  'trims are ignored': around(ConsumerGroupAdmin, 'trim', () => {}),
   'a restore forgets attempts': around(ShardMachine, 'restore', function (restore, rows) {
     restore(rows)
     for (const { records } of this.groups().flatMap(({ partitions }) => partitions))
@@ -160,7 +160,7 @@ export const MUTANTS: Record<string, Install> = {
       count(partition)
     },
   ),
-  'a reconnect costs an attempt': around(Membership, 'join', (join, group, joining) =>
+  'a reconnect costs an attempt': around(GroupMembership, 'join', (join, group, joining) =>
     join(group, { ...joining, isResumed: false }),
   ),
   'a seek keeps the fence': around(OrderedPartitions, 'raiseFence', (raise, partition, cause) => {
@@ -169,7 +169,7 @@ export const MUTANTS: Record<string, Install> = {
   'a failure keeps the fence': around(OrderedPartitions, 'raiseFence', (raise, partition, cause) => {
     if (cause !== 'failed' || partition.owner === undefined) raise(partition, cause)
   }),
-  'a new instance keeps the fences': around(Membership, 'join', (join, group, joining) => {
+  'a new instance keeps the fences': around(GroupMembership, 'join', (join, group, joining) => {
     const before = Array.from(
       group.members.get(joining.member)?.partitions ?? [],
       (each) => [each, each.fence] as const,
@@ -181,7 +181,7 @@ export const MUTANTS: Record<string, Install> = {
   'a worker gets a partition that has a holder': around(OrderedDeliveries, 'leasableCount', (_, group, log) =>
     unreadCount(group, log),
   ),
-  'a late leave removes the next instance': around(Membership, 'leave', (leave, group, command) => {
+  'a late leave removes the next instance': around(GroupMembership, 'leave', (leave, group, command) => {
     const members = command.members.map(({ member, instance }) => ({
       member,
       instance: group.members.get(member)?.instance ?? instance,
@@ -189,7 +189,7 @@ export const MUTANTS: Record<string, Install> = {
     return leave(group, { ...command, members })
   }),
   'commits are not fenced': around(
-    Membership,
+    GroupMembership,
     'owned',
     (_, group, _member, claim) => group.partitions[claim.partition],
   ),
@@ -204,7 +204,7 @@ export const MUTANTS: Record<string, Install> = {
       if (partition.group.mode === 'queue') set(partition, ...rest)
     },
   ),
-  'a handover takes a tenth of a lease': around(Membership, 'leaseEndsAt', (endsAt, group) =>
+  'a handover takes a tenth of a lease': around(GroupMembership, 'leaseEndsAt', (endsAt, group) =>
     endsAt(group, group.config.leaseMs * 0.9),
   ),
   'a handover does not wait for the owner': around(
@@ -214,10 +214,12 @@ export const MUTANTS: Record<string, Install> = {
       if (releaseBy !== undefined) this.free(partition)
     },
   ),
-  'a lowered leaseMs applies at once': around(Membership, 'leaseEndsAt', (endsAt, group) =>
+  'a lowered leaseMs applies at once': around(GroupMembership, 'leaseEndsAt', (endsAt, group) =>
     endsAt({ ...group, longLeaseEndsAt: 0 }),
   ),
-  "a removed member's partitions are free at once": around(Membership, 'leave', (leave, group, command) =>
-    leave(group, { ...command, why: 'left' }),
+  "a removed member's partitions are free at once": around(
+    GroupMembership,
+    'leave',
+    (leave, group, command) => leave(group, { ...command, why: 'left' }),
   ),
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { backoffMs } from '../../../../src/services/groups/machine/policy.ts'
-import type { Outcome } from '../../../../src/services/groups/machine/runs.ts'
+import type { RecordOutcome } from '../../../../src/services/groups/machine/runs.ts'
 import type { Silence } from '../../../../src/services/groups/port/groups.ts'
 import type { GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 
@@ -49,7 +49,7 @@ export class NaivePartition {
     if (next > this.next) this.#moveTo(next)
   }
 
-  fail({ as, delayMs, park }: Outcome, config: GroupConfig, now: number): void {
+  fail({ as, delayMs, park }: RecordOutcome, config: GroupConfig, now: number): void {
     if (this.next < this.start) return this.skipTrimmed()
     if (as === 'released') return void (this.retryAt = now + (delayMs ?? 0))
     if (++this.attempts === config.attemptsMax || park === true) {

@@ -1,6 +1,6 @@
 import type { LogRange } from '../../../../src/services/groups/machine/commands.ts'
 import { backoffMs } from '../../../../src/services/groups/machine/policy.ts'
-import { toRuns, type Outcome } from '../../../../src/services/groups/machine/runs.ts'
+import { toRuns, type RecordOutcome } from '../../../../src/services/groups/machine/runs.ts'
 import type { GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import {
   RECORD_ACTIONS,
@@ -140,7 +140,7 @@ export class NaiveQueue {
     partition.seekBy = Math.max(0, ...sought.map(({ until }) => until))
   }
 
-  settle(delivery: number, { partition, offset }: RecordId, outcome: Outcome): void {
+  settle(delivery: number, { partition, offset }: RecordId, outcome: RecordOutcome): void {
     const record = this.partitions[partition]!.records[offset]!
     if (record.holder !== delivery) return
     record.holder = undefined
@@ -201,7 +201,7 @@ export class NaiveQueue {
     }
   }
 
-  #retry(record: NaiveRecord, { as, delayMs, park }: Outcome): void {
+  #retry(record: NaiveRecord, { as, delayMs, park }: RecordOutcome): void {
     if (as === 'released') record.attempts--
     else record.expiries = as === 'abandoned' ? record.expiries + 1 : 0
     const retry = { abandoned: record.expiries - 1, failed: record.attempts, released: 0, done: 0 }[as]

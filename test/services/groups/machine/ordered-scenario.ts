@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { Lease, MemberInstance } from '../../../../src/services/groups/machine/commands.ts'
-import { recordsOf } from '../../../../src/services/groups/machine/runs.ts'
+import { recordsInRuns } from '../../../../src/services/groups/machine/runs.ts'
 import type { Claim } from '../../../../src/services/groups/port/groups.ts'
 import { pluck } from '../../../support/lists.ts'
 import type { Random } from '../../../support/random.ts'
@@ -225,7 +225,7 @@ export class OrderedScenario {
     assert.deepEqual(lease.runs, [[partition, naive.next, naive.isSuspect(state.config) ? 1 : 3]])
     naive.grant(lease.delivery, lease.delivery)
     naive.until = shard.at + state.config.leaseMs
-    naive.leased = pluck(recordsOf(lease.runs), 'offset')
+    naive.leased = pluck(recordsInRuns(lease.runs), 'offset')
     this.#leases.push(lease)
   }
 
@@ -247,7 +247,7 @@ export class OrderedScenario {
       naive.leased = isHolder ? naive.leased.filter((other) => other < offset) : []
       if (isHolder && offset === naive.next) naive.fail(outcome!, state.config, shard.at)
     }
-    for (const { offset } of recordsOf(how.ack!))
+    for (const { offset } of recordsInRuns(how.ack!))
       assert.ok(offset < naive.next || pluck(lost, 'offset').includes(offset))
     if (!isHolder) return assert.equal(expiresAt, 0)
     naive.until = Math.max(naive.until, expiresAt)

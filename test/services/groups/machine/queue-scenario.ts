@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { ActCommand, AlterCommand, Lease } from '../../../../src/services/groups/machine/commands.ts'
-import { recordsOf, toRuns } from '../../../../src/services/groups/machine/runs.ts'
+import { recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
 import type { Backlog } from '../../../../src/services/groups/machine/state.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import type { Random } from '../../../support/random.ts'
@@ -88,7 +88,7 @@ export class QueueScenario {
     if (held.length > 0) return assert.equal(delivery, held[0]!.holder)
 
     const expected = this.#naive.lease(delivery, limit, group.logs, backlogs)
-    assert.equal(text(recordsOf(runs)), text(expected))
+    assert.equal(text(recordsInRuns(runs)), text(expected))
     assert.deepEqual(attempts, pluck(expected, 'attempts'))
     assert.ok(predicted >= expected.length, 'a waiting fetch would miss records')
     if ('why' in result) assert.equal(group.availability.records, 0, 'the coordinator would spin')
@@ -121,7 +121,7 @@ export class QueueScenario {
     const isLost = (id: (typeof lost)[number]) => lost.some((other) => text([other]) === text([id]))
     if (how.extend === false) assert.ok(!naive.held(lease.delivery).some(isLost))
     for (const [id, outcome] of outcomes) if (outcome !== undefined) naive.settle(lease.delivery, id, outcome)
-    for (const id of recordsOf(how.ack!))
+    for (const id of recordsInRuns(how.ack!))
       assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
     // A revived delivery no longer knows its request.
     if (!isLive && expiresAt !== undefined) lease.request += ' revived'
@@ -137,7 +137,7 @@ export class QueueScenario {
     const naive = this.#naive
     const isLive = naive.held(lease.delivery).length > 0
     const { lost, expiresAt } = this.#group.settle(lease, { extend: true })
-    const isExtended = naive.extend(lease.delivery, recordsOf(lease.runs), isLive)
+    const isExtended = naive.extend(lease.delivery, recordsInRuns(lease.runs), isLive)
     if (!isLive && isExtended) lease.request += ' revived'
     assert.equal(expiresAt, isExtended ? naive.held(lease.delivery)[0]!.until : undefined)
     for (const [delivery, id] of this.#taken)

@@ -1,5 +1,5 @@
 import type { Lease } from '../../../../src/services/groups/machine/commands.ts'
-import { recordsOf, toRuns, type Outcome } from '../../../../src/services/groups/machine/runs.ts'
+import { recordsInRuns, toRuns, type RecordOutcome } from '../../../../src/services/groups/machine/runs.ts'
 import type { RecordId } from '../../../../src/services/groups/port/status.ts'
 import type { Random } from '../../../support/random.ts'
 import type { Settle } from './test-shard.ts'
@@ -13,13 +13,13 @@ export function recent<T>(random: Random, items: readonly T[]): T | undefined {
 export function randomSettle(
   random: Random,
   lease: Lease,
-): { how: Settle; outcomes: [RecordId, Outcome | undefined][] } {
+): { how: Settle; outcomes: [RecordId, RecordOutcome | undefined][] } {
   const delayMs = random.pick([undefined, 0, 7_000])
   const rest = random.chance(0.6)
     ? { as: random.pick(['done', 'done', 'failed', 'released', 'abandoned'] as const), delayMs }
     : undefined
   const park = random.chance(0.1)
-  const ids = recordsOf(lease.runs)
+  const ids = recordsInRuns(lease.runs)
   const named = ids.map(() =>
     random.chance(0.4) ? random.pick(['done', 'failed', 'released'] as const) : undefined,
   )

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Command } from '../../../../src/services/groups/machine/commands.ts'
+import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
 import {
   commandCount,
   decodeEntry,
@@ -9,7 +9,7 @@ import {
   joinEntries,
   stampEntry,
 } from '../../../../src/services/groups/machine/entry-codec.ts'
-import { recordsOf, toRuns } from '../../../../src/services/groups/machine/runs.ts'
+import { recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { ENTRY_KIND } from '../../../../src/replication/replica/state-machine.ts'
 import { IncompatibleVersionError } from '../../../../src/base/feature-level.ts'
@@ -121,9 +121,12 @@ test('joined commands run in order, and each has its own result', () => {
 
 test('entries survive joining, stamping and decoding', () => {
   const topicId = fc.string({ unit: fc.constantFrom('a', '\n', '\0', '"', '€', '\ud800') })
-  const lists = fc.array(fc.array(topicId.map((id): Command => ({ kind: 'deleteTopic', topicId: id }))), {
-    minLength: 1,
-  })
+  const lists = fc.array(
+    fc.array(topicId.map((id): ShardCommand => ({ kind: 'deleteTopic', topicId: id }))),
+    {
+      minLength: 1,
+    },
+  )
   fc.assert(
     fc.property(lists, fc.maxSafeNat(), fc.maxSafeNat(), (parts, at, wallMs) => {
       const body = joinEntries(parts.map(encodeCommands))
@@ -136,7 +139,7 @@ test('entries survive joining, stamping and decoding', () => {
 
 test('runs keep records and their order', () => {
   const records = fc.array(fc.record({ partition: fc.nat(1), offset: fc.nat(3) }))
-  fc.assert(fc.property(records, (ids) => text(recordsOf(toRuns(ids))) === text(ids)))
+  fc.assert(fc.property(records, (ids) => text(recordsInRuns(toRuns(ids))) === text(ids)))
 })
 
 test('an entry of a newer version stops the broker before it changes anything', () => {
@@ -192,7 +195,7 @@ for (const mode of ['queue', 'ordered'] as const)
     const claim = { partition: 0, fence: subject.state.partitions[0]!.fence }
     const failure = { offset: 1, delayMs: 1, reason: 'r' }
     const seek = [{ partition: 1, nextOffset: 1 }]
-    const commands: Command[] = [
+    const commands: ShardCommand[] = [
       createCommand('h', {
         mode,
         config: { order: 'none', deadLetterTopic: 'd' },
@@ -234,7 +237,7 @@ for (const mode of ['queue', 'ordered'] as const)
     ]
     const rows = [...subject.shard.machine.allRows()]
     const machine = new ShardMachine()
-    for (const command of commands.flatMap((each) => [...corruptions(each)] as Command[])) {
+    for (const command of commands.flatMap((each) => [...corruptions(each)] as ShardCommand[])) {
       machine.restore(rows)
       const { results, changed } = machine.apply(entryOf([command]))
       if (errorOf(results[0]!) !== undefined) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import {
   isRefusal,
   type AlterCommand,
-  type Command,
+  type ShardCommand,
   type CreateCommand,
   type GroupCommand,
   type Lease,
@@ -18,9 +18,9 @@ import {
   memberView,
   parkedRecords,
 } from '../../../../src/services/groups/machine/queries.ts'
-import { recordsOf } from '../../../../src/services/groups/machine/runs.ts'
+import { recordsInRuns } from '../../../../src/services/groups/machine/runs.ts'
 import { ShardMachine, type AppliedEntry } from '../../../../src/services/groups/machine/shard-machine.ts'
-import type { Group } from '../../../../src/services/groups/machine/state.ts'
+import type { ConsumerGroup } from '../../../../src/services/groups/machine/state.ts'
 import type { OwnedPartition } from '../../../../src/services/groups/machine/views.ts'
 import { ENTRY_KIND, type Row } from '../../../../src/replication/replica/state-machine.ts'
 import type { MemberCommit } from '../../../../src/services/groups/port/groups.ts'
@@ -36,7 +36,7 @@ export const ALL_FAILED = { rest: { as: 'failed', delayMs: 0 } } as const
 export type Settle = Omit<SettleCommand, 'kind' | 'group' | 'delivery' | 'runs'>
 type Unaddressed<C = GroupCommand> = C extends unknown ? Omit<C, 'group'> : never
 
-export function entryOf(commands: readonly Command[], at = 0) {
+export function entryOf(commands: readonly ShardCommand[], at = 0) {
   const body = encodeCommands(commands)
   stampEntry(body, at, EPOCH_MS + at)
   return { kind: ENTRY_KIND.DATA, body }
@@ -61,7 +61,7 @@ export function rowTexts(rows: Iterable<Row>): string[] {
 
 /** Such as '0@1 0@2'. */
 export function text(records: Lease | readonly RecordId[]): string {
-  const ids = 'runs' in records ? recordsOf(records.runs) : records
+  const ids = 'runs' in records ? recordsInRuns(records.runs) : records
   return ids.map(({ partition, offset }) => `${partition}@${offset}`).join(' ')
 }
 
@@ -87,7 +87,7 @@ export class TestShard {
     this.#restartFrom = restartFrom
   }
 
-  send<C extends Command>(command: C): ResultOf<C['kind']> {
+  send<C extends ShardCommand>(command: C): ResultOf<C['kind']> {
     const entry = entryOf([command], this.at)
     const source = this.#restartFrom()
     const checkpoint = source && this.machine.allRows()
@@ -117,7 +117,7 @@ export class TestShard {
 /** One group and the logs of its topic. A member's instance is its name, unless another one is given. */
 export class TestGroup {
   readonly shard: TestShard
-  readonly state: Group
+  readonly state: ConsumerGroup
   readonly logs: { -readonly [Field in keyof LogRange]: LogRange[Field] }[]
   #requests = 0
 
@@ -155,7 +155,7 @@ export class TestGroup {
   }
 
   send<C extends Unaddressed>(command: C): ResultOf<C['kind']> {
-    return this.shard.send({ ...command, group: this.state.id } as Command) as ResultOf<C['kind']>
+    return this.shard.send({ ...command, group: this.state.id } as ShardCommand) as ResultOf<C['kind']>
   }
 
   tryLease(limit = 10, request = this.newRequest()): Results['lease'] {

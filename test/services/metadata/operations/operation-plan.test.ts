@@ -9,7 +9,7 @@ import {
   isStuck,
   planChanges,
   planGrowth,
-  type ClusterSnapshot,
+  type PlanningSnapshot,
 } from '../../../../src/services/metadata/operations/operation-plan.ts'
 import { planRebalance } from '../../../../src/services/metadata/operations/rebalance-plan.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -22,7 +22,7 @@ interface Scene {
   readonly dead?: readonly number[]
 }
 
-function snapshotOf({ partitions, brokers, dead = [] }: Scene): ClusterSnapshot {
+function snapshotOf({ partitions, brokers, dead = [] }: Scene): PlanningSnapshot {
   const topic: Topic = {
     id: topicId('t1'),
     name: 'a',

@@ -1,8 +1,8 @@
-import { Leadership } from '../../../../src/services/groups/coordinator/leadership.ts'
+import { ShardLeadership } from '../../../../src/services/groups/coordinator/leadership.ts'
 import { MemberLeases } from '../../../../src/services/groups/coordinator/member-leases.ts'
 import { MemberRequests } from '../../../../src/services/groups/coordinator/member-requests.ts'
 import { Inbox } from '../../../../src/services/groups/inbox.ts'
-import type { Command } from '../../../../src/services/groups/machine/commands.ts'
+import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
 import { encodeCommands, stampEntry } from '../../../../src/services/groups/machine/entry-codec.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { HeldPartitions } from '../../../../src/services/groups/members/held-partitions.ts'
@@ -12,21 +12,25 @@ import { LEASE_MS } from '../swarm.ts'
 import { focused, together, wrapping, type GroupsMutant } from './mutant.ts'
 
 /** Lets a mutant change each new leadership. The parts of a coordinator create alarms before they do anything else. */
-function inLeadership(change: (leadership: Leadership) => void) {
-  const changed = new WeakSet<Leadership>()
-  return wrapping(Leadership, 'alarm', (alarm, leadership) => (run) => {
+function inLeadership(change: (leadership: ShardLeadership) => void) {
+  const changed = new WeakSet<ShardLeadership>()
+  return wrapping(ShardLeadership, 'alarm', (alarm, leadership) => (run) => {
     if (!changed.has(leadership)) change(leadership)
     changed.add(leadership)
     return alarm(run)
   })
 }
 
-function rewriting(rewrite: (command: Command) => Command) {
-  return wrapping(Leadership, 'submit', (submit) => (command) => submit(rewrite(command) as typeof command))
+function rewriting(rewrite: (command: ShardCommand) => ShardCommand) {
+  return wrapping(
+    ShardLeadership,
+    'submit',
+    (submit) => (command) => submit(rewrite(command) as typeof command),
+  )
 }
 
 /** The result that the command would have if it were the next one in the log. */
-function predict({ machine, time }: Leadership, command: Command) {
+function predict({ machine, time }: ShardLeadership, command: ShardCommand) {
   const copy = new ShardMachine()
   const body = encodeCommands([command])
   stampEntry(body, time.atMs(), 0)
@@ -152,7 +156,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A coordinator hands out records before their lease is chosen.',
     rule: 'G3',
     swarm: { styles: ['queue'], clientsPerGroup: 6, diskMeanMs: 50, diskMaxMs: 200 },
-    install: wrapping(Leadership, 'submit', (submit, leadership) => async (command) => {
+    install: wrapping(ShardLeadership, 'submit', (submit, leadership) => async (command) => {
       const predicted = command.kind === 'lease' ? predict(leadership, command) : undefined
       if (predicted === undefined || !('runs' in predicted)) return submit(command)
       submit(command).catch(() => {})

@@ -1,5 +1,5 @@
-import { GroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
-import { Membership } from '../../../../src/services/groups/machine/membership.ts'
+import { ConsumerGroupAdmin } from '../../../../src/services/groups/machine/group-admin.ts'
+import { GroupMembership } from '../../../../src/services/groups/machine/membership.ts'
 import { OpenRecords, UNTRIED } from '../../../../src/services/groups/machine/open-records.ts'
 import { OrderedPartitions } from '../../../../src/services/groups/machine/ordered-partitions.ts'
 import { QueueRecords } from '../../../../src/services/groups/machine/queue-records.ts'
@@ -126,7 +126,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     rule: 'G8',
     swarm: { styles: ['queue'], adminActions: ['pause'], adminEveryMs: 50 },
     install: wrapping(
-      GroupAdmin,
+      ConsumerGroupAdmin,
       'alter',
       (alter) => (group, command) => alter(group, { ...command, ifRevision: undefined }),
     ),
@@ -167,7 +167,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     rule: 'G12',
     swarm: { styles: ['members'], adminActions: ['seek'], mishapRate: 0.08 },
     install: wrapping(
-      Membership,
+      GroupMembership,
       'owned',
       (owned) =>
         (group, member, { partition }) =>

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Command } from '../../../../src/services/groups/machine/commands.ts'
-import type { Group } from '../../../../src/services/groups/machine/state.ts'
+import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
+import type { ConsumerGroup } from '../../../../src/services/groups/machine/state.ts'
 import type { Rule } from '../../harness/judge.ts'
 import type { Stage } from '../clients/caller.ts'
 import type { TestedGroup } from '../tested-group.ts'
 
-function snapshot({ revision, paused, partitions, members, deliveries }: Group) {
+function snapshot({ revision, paused, partitions, members, deliveries }: ConsumerGroup) {
   return {
     revision,
     paused,
@@ -32,16 +32,16 @@ export class CommandOracle {
   readonly #stage: Stage
   readonly #appliedRequests = new Set<string>()
   #state: Snapshot
-  #command: Command = { kind: 'tick' }
+  #command: ShardCommand = { kind: 'tick' }
 
-  constructor(tested: TestedGroup, stage: Stage, group: Group) {
+  constructor(tested: TestedGroup, stage: Stage, group: ConsumerGroup) {
     this.#tested = tested
     this.#stage = stage
     this.#state = snapshot(group)
   }
 
   /** The caller reports the passing of time as a separate `tick`. */
-  applied(command: Command, group: Group): void {
+  applied(command: ShardCommand, group: ConsumerGroup): void {
     const before = this.#state
     const after = (this.#state = snapshot(group))
     this.#command = command

@@ -1,4 +1,4 @@
-import type { Group } from '../../../../src/services/groups/machine/state.ts'
+import type { ConsumerGroup } from '../../../../src/services/groups/machine/state.ts'
 import type { GroupStatus, RecordId } from '../../../../src/services/groups/port/status.ts'
 import type { StoredRecord } from '../../../../src/services/log/port/record.ts'
 import { GROUP_ANOMALIES } from '../../../support/history/groups/anomalies.ts'
@@ -16,7 +16,7 @@ export function hasCaughtUp({ partitions, open }: GroupStatus): boolean {
 
 /** G10: exactly the live members share the partitions evenly, and each knows its own. */
 export function whyNotBalanced(
-  { name, members, partitions }: Group,
+  { name, members, partitions }: ConsumerGroup,
   live: readonly Member[],
 ): string | undefined {
   if (members.size !== live.length || live.some(({ connection }) => !members.has(connection?.name ?? '')))
@@ -32,7 +32,7 @@ export function whyNotBalanced(
 }
 
 /** After the clients have stopped, no lease, member, waiting fetch or group of a deleted topic may remain. */
-export function whyNotClean({ context }: Stage, groups: readonly Group[]): string | undefined {
+export function whyNotClean({ context }: Stage, groups: readonly ConsumerGroup[]): string | undefined {
   for (const { name, deliveries, members } of groups)
     if (deliveries.size + members.size > 0)
       return `${name} has ${deliveries.size} deliveries and ${members.size} members`

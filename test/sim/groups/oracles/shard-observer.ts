@@ -1,13 +1,13 @@
 import { MemberRequests } from '../../../../src/services/groups/coordinator/member-requests.ts'
 import { ShardTopic } from '../../../../src/services/groups/coordinator/shard.ts'
-import type { Command, MemberInstance } from '../../../../src/services/groups/machine/commands.ts'
+import type { ShardCommand, MemberInstance } from '../../../../src/services/groups/machine/commands.ts'
 import {
   decodeEntry,
   encodeCommands,
   stampEntry,
 } from '../../../../src/services/groups/machine/entry-codec.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
-import type { Group } from '../../../../src/services/groups/machine/state.ts'
+import type { ConsumerGroup } from '../../../../src/services/groups/machine/state.ts'
 import { ENTRY_KIND, type Entry } from '../../../../src/consensus/paxos/state.ts'
 import type { GroupId } from '../../../../src/base/ids.ts'
 import { replaced } from '../../harness/mutant.ts'
@@ -45,7 +45,7 @@ export class ShardObserver {
   }
 
   /** The newest state of all groups. */
-  groups(): Group[] {
+  groups(): ConsumerGroup[] {
     return [...this.#references.values()].flatMap(({ machine }) => machine.groups())
   }
 
@@ -149,7 +149,7 @@ export class ShardObserver {
     machine.restore([...machine.allRows()].reverse())
   }
 
-  #check(command: Command, group: Group): void {
+  #check(command: ShardCommand, group: ConsumerGroup): void {
     const tested = this.#tested.get(group.name)
     if (tested === undefined) return
     const oracle = this.#oracles.get(group.name) ?? new CommandOracle(tested, this.#stage, group)
