@@ -2,8 +2,9 @@ import type { BrokerConfig } from './config/config.ts'
 import { dialWithSecret } from '../base/listener/secret-tls.ts'
 import type { Logger } from '../base/observability/logger.ts'
 import { askHello, sendBootstrap } from '../replication/transport/bootstrap-endpoints.ts'
-import type { DialTls } from '../replication/transport/dial.ts'
 import { HttpTransport } from '../replication/transport/http-transport.ts'
+import { TcpSockets, type DialTls } from '../replication/transport/tcp-sockets.ts'
+import { SYSTEM_CLOCK } from '../base/time/clock.ts'
 import { invariant } from '../base/invariant.ts'
 import type { MembershipOptions } from './membership/membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
@@ -27,16 +28,16 @@ export function buildTransport(
     bootId,
     clusterId,
     secrets: secrets.cluster,
-    listenTls: secrets.tls.internal,
-    dialTls: dialTls(secrets),
+    clock: SYSTEM_CLOCK,
+    sockets: new TcpSockets({
+      listenTls: secrets.tls.internal,
+      dialTls: dialTls(secrets),
+      connectionsMax: brokerConnectionsWithin(openFilesMax()),
+    }),
     bind: config.internal,
     ownAddress: (port) => ownAddress(config, port),
     isInsecureAllowed: config.insecureInternal,
-    connectionsMax: brokerConnectionsWithin(openFilesMax()),
-    log: {
-      info: (message, facts) => logger.info(facts ?? {}, message),
-      warn: (message, facts) => logger.warn(facts ?? {}, message),
-    },
+    logger,
   })
 }
 
@@ -48,7 +49,8 @@ export function bootstrapCalls(
   const options = {
     self: config.brokerId,
     secrets: secrets.cluster,
-    tls: dialTls(secrets),
+    clock: SYSTEM_CLOCK,
+    sockets: new TcpSockets({ dialTls: dialTls(secrets) }),
     timeoutMs: HELLO_TIMEOUT_MS,
   }
   return {

@@ -1,7 +1,28 @@
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { request as httpRequest, type IncomingMessage } from 'node:http'
 import type { TestContext } from 'node:test'
 import { fixedSecrets, type ClusterSecrets } from '../../src/base/cluster-secrets.ts'
-import { HttpTransport, type HttpTransportOptions } from '../../src/replication/transport/http-transport.ts'
+import { SYSTEM_CLOCK } from '../../src/base/time/clock.ts'
+import type { BootstrapCallOptions } from '../../src/replication/transport/bootstrap-endpoints.ts'
+import { HEADER } from '../../src/replication/transport/http-messages.ts'
+import { HttpTransport } from '../../src/replication/transport/http-transport.ts'
+import { KeyRing } from '../../src/replication/transport/key-ring.ts'
+import { flushTag } from '../../src/replication/transport/lanes/flush.ts'
+import {
+  freshNonce,
+  LANE_PATH,
+  openingProof,
+  sessionKeys,
+} from '../../src/replication/transport/lanes/lane-handshake.ts'
+import { DEFAULT_LANE_TUNING } from '../../src/replication/transport/lanes/lane-context.ts'
+import type { LaneName } from '../../src/replication/transport/limits.ts'
+import { QuietLog } from '../../src/replication/transport/quiet-log.ts'
+import {
+  TcpSockets,
+  type DialTls,
+  type TcpSocketsOptions,
+} from '../../src/replication/transport/tcp-sockets.ts'
 import type {
   ClusterBootstrap,
   Hello,
@@ -101,13 +122,10 @@ export const TEST_SECRET = randomBytes(32)
 export async function startBroker(
   t: TestContext,
   id: number,
-  options: {
+  options: TcpSocketsOptions & {
     readonly secrets?: ClusterSecrets
-    readonly listenTls?: HttpTransportOptions['listenTls']
-    readonly dialTls?: HttpTransportOptions['dialTls']
     readonly port?: number
     readonly clusterId?: () => string
-    readonly connectionsMax?: number
   } = {},
 ): Promise<TestBroker> {
   const warnings: string[] = []
@@ -116,19 +134,86 @@ export async function startBroker(
     bootId: randomBytes(8).toString('hex'),
     clusterId: options.clusterId ?? (() => 'cluster-a'),
     secrets: options.secrets ?? fixedSecrets(TEST_SECRET),
-    listenTls: options.listenTls,
-    dialTls: options.dialTls,
+    clock: SYSTEM_CLOCK,
+    sockets: new TcpSockets(options),
     bind: { host: '127.0.0.1', port: options.port ?? 0 },
-    ...(options.connectionsMax === undefined ? {} : { connectionsMax: options.connectionsMax }),
-    log: {
-      info: () => undefined,
-      warn: (message, facts) => warnings.push(`${message} ${JSON.stringify(facts)}`),
-    },
+    logger: { warn: (facts, message) => warnings.push(`${message} ${JSON.stringify(facts)}`) },
   })
   const handlers = new RecordingHandlers()
   await transport.start(handlers)
   t.after(() => transport.stop())
   return { id: brokerId(id), transport, handlers, warnings }
+}
+
+/** For the parts of a transport that a test builds on their own. */
+export const LONE_CONTEXT = {
+  clock: SYSTEM_CLOCK,
+  tuning: DEFAULT_LANE_TUNING,
+  log: new QuietLog({ warn: () => {} }),
+}
+
+/** The options of `askHello` and `sendBootstrap` over TCP. */
+export function callingAs(id: number, secrets: ClusterSecrets, dialTls?: DialTls): BootstrapCallOptions {
+  return {
+    self: brokerId(id),
+    secrets,
+    clock: SYSTEM_CLOCK,
+    sockets: new TcpSockets({ dialTls }),
+    timeoutMs: 30_000,
+  }
+}
+
+/**
+ * Opens a lane by hand, as a broker 1 that speaks only version 4, and sends any bytes as one flush with a valid tag. Nothing
+ * reads the returned response.
+ */
+export async function sendOnRawLane(
+  t: TestContext,
+  to: TestBroker,
+  lane: LaneName,
+  frames: Buffer,
+): Promise<IncomingMessage> {
+  const opening = {
+    lane,
+    clusterId: 'cluster-a',
+    from: brokerId(1),
+    to: to.id,
+    bootId: 'boot',
+    nonce: freshNonce(),
+  }
+  const headers = {
+    [HEADER.VERSION]: 4,
+    [HEADER.FROM]: opening.from,
+    [HEADER.TO]: opening.to,
+    [HEADER.CLUSTER]: opening.clusterId,
+    [HEADER.BOOT]: opening.bootId,
+    [HEADER.NONCE]: opening.nonce,
+    [HEADER.PROOF]: openingProof(TEST_SECRET, opening),
+  }
+  const path = `${LANE_PATH}?lane=${lane}`
+  const request = httpRequest({
+    host: '127.0.0.1',
+    port: to.transport.port,
+    path,
+    method: 'POST',
+    headers,
+    agent: false,
+  })
+  t.after(() => request.destroy())
+  request.on('error', () => {}).flushHeaders()
+  const [response] = (await once(request, 'response')) as [IncomingMessage]
+  const acceptance = {
+    version: 4,
+    bootId: String(response.headers[HEADER.BOOT]),
+    nonce: String(response.headers[HEADER.NONCE]),
+  }
+  const { forward } = sessionKeys(new KeyRing(fixedSecrets(TEST_SECRET)), opening, acceptance)
+  for (const [sequence, flush] of [Buffer.alloc(0), frames].entries()) {
+    const length = Buffer.alloc(4)
+    length.writeUInt32BE(flush.length)
+    request.write(Buffer.concat([length, flush, flushTag(forward.signing, sequence, [flush])]))
+  }
+  return response.on('error', () => {})
 }
 
 /** Makes each of the brokers a peer of all others. */

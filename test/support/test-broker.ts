@@ -19,7 +19,8 @@ import { openMemoryStore } from '../../src/replication/storage/memory-log-store.
 import { MemoryNotes } from '../../src/replication/storage/notes.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
-import type { MemoryNetwork, MemoryTransport } from './memory-transport.ts'
+import { TestTransport, type MemoryNetwork } from './memory-network.ts'
+import { MemorySockets, portOf } from './memory-sockets.ts'
 import { PausableKeyValue } from './pausable-key-value.ts'
 import type { VirtualClock } from './virtual-clock.ts'
 
@@ -55,18 +56,12 @@ export interface TestBrokerOptions {
   readonly tuning: Partial<StoreTuning> | undefined
 }
 
-export const BASE_PORT = 1_000
-
-export function portOf(id: number): number {
-  return BASE_PORT + id
-}
-
 /** A broker without HTTP: the composition of `src/broker/broker.ts` over a disk and a network in memory. */
 export class TestBroker {
   readonly id: BrokerId
   readonly store: JournaledStore
   readonly composition: Composition
-  readonly transport: MemoryTransport
+  readonly transport: TestTransport
   readonly warnings: string[] = []
   /** The logged changes of conditions, such as `peer-down 3 began`. */
   readonly changes: string[] = []
@@ -103,20 +98,19 @@ export class TestBroker {
     this.#options = options
     this.id = config.brokerId
     this.store = store
-    this.transport = network.transport(this.id)
+    const bootId = randomUUID()
+    const { options: wired, bootstrapCalls } = new MemorySockets(network.board, this.id).wiring(clock)
+    const clusterId = () => store.identity.clusterId
+    this.transport = new TestTransport(network, { ...wired, bootId, clusterId, logger: { warn: () => {} } })
     this.composition = new Composition({
       config,
       store,
       transport: this.transport,
       secrets: fixedSecrets(...config.clusterSecrets),
-      bootstrapCalls: {
-        askHello: ({ port }) => network.askHello(this.id, brokerId(port - BASE_PORT)),
-        sendBootstrap: ({ port }, bootstrap) =>
-          network.sendBootstrap(this.id, brokerId(port - BASE_PORT), bootstrap),
-      },
+      bootstrapCalls,
       clock,
       wallMs,
-      bootId: randomUUID(),
+      bootId,
       newId: randomUUID,
       logger: this.#logger(),
       stages: NO_STAGES,

@@ -24,22 +24,29 @@ export type Timers = Pick<Clock, 'nowMs' | 'later'>
 /** Node fires a timer immediately if its delay exceeds 24.8 days, but retention periods can last years. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
+class SystemTimer implements Timer {
+  #timeout: NodeJS.Timeout
+
+  constructor(run: () => void, delayMs: number) {
+    this.#timeout = delayMs > TIMER_MS_MAX ? this.#inSteps(run, delayMs) : setTimeout(run, delayMs)
+  }
+
+  cancel(): void {
+    clearTimeout(this.#timeout)
+  }
+
+  #inSteps(run: () => void, leftMs: number): NodeJS.Timeout {
+    if (leftMs <= TIMER_MS_MAX) return setTimeout(run, leftMs)
+    return setTimeout(() => (this.#timeout = this.#inSteps(run, leftMs - TIMER_MS_MAX)), TIMER_MS_MAX)
+  }
+}
+
 export const SYSTEM_CLOCK: Clock = {
   nowMs: () => performance.now(),
   random: () => Math.random(),
   moment: () => ({ nowMs: performance.now(), random: Math.random() }),
   soon: (run) => void setImmediate(run),
-  later(run, delayMs) {
-    let leftMs = delayMs
-    let timer: NodeJS.Timeout
-    const wait = (): void => {
-      const stepMs = Math.min(leftMs, TIMER_MS_MAX)
-      leftMs -= stepMs
-      timer = setTimeout(leftMs > 0 ? wait : run, stepMs)
-    }
-    wait()
-    return { cancel: () => clearTimeout(timer) }
-  },
+  later: (run, delayMs) => new SystemTimer(run, delayMs),
 }
 
 export function sleep(clock: Timers, delayMs: number): Promise<void> {

@@ -1,25 +1,27 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
+import type { Timers } from '../../base/time/clock.ts'
 import { errorFromJson, errorToJson } from './codec/request-codec.ts'
-import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-messages.ts'
-import { Challenges } from './challenges.ts'
-import { dial, tlsMismatch, type DialTls } from './dial.ts'
-import { KeyRing } from './key-ring.ts'
-import { BOOTSTRAP_BYTES_MAX } from './limits.ts'
 import {
-  freshNonce,
+  BodyChunks,
+  brokerHeader,
   HEADER,
-  isNonce,
-  prove,
-  isProven,
-  PROTOCOL_VERSION,
-  notAuthenticated,
-  versionMismatch,
-} from './lanes/lane-handshake.ts'
+  headerText,
+  parseJsonBody,
+  problemDetail,
+  readFiniteBody,
+  RequestProblem,
+  respondWithJson,
+  VERSION_HEADERS,
+} from './http-messages.ts'
+import { KeyRing } from './key-ring.ts'
+import { BOOTSTRAP_BYTES_MAX, CHALLENGE_TTL_MS, CHALLENGES_MAX, JSON_BODY_BYTES_MAX } from './limits.ts'
+import type { LaneContext } from './lanes/lane-context.ts'
+import { freshNonce, isNonce, prove, isProven, notAuthenticated } from './lanes/lane-handshake.ts'
+import type { HttpHeaders, IncomingConnection, Sockets } from './sockets.ts'
 import {
   PeerLost,
   PeerSilent,
@@ -53,10 +55,11 @@ const helloSchema = z.object({
   givenUp: z.array(storeSchema).exactOptional(),
 })
 
-export interface ClusterBootstrapOptions {
+export interface BootstrapCallOptions {
   readonly self: BrokerId
   readonly secrets: ClusterSecrets
-  readonly tls?: DialTls | undefined
+  readonly clock: Timers
+  readonly sockets: Pick<Sockets, 'dial'>
   readonly timeoutMs: number
 }
 
@@ -64,7 +67,7 @@ export interface ClusterBootstrapOptions {
  * Asks the broker at an address for its identity. Works before a cluster exists. Rejects with `PeerUnreachable` if
  * there is no response, and with a plain Error if the request is rejected or the response is invalid.
  */
-export async function askHello(address: PeerAddress, options: ClusterBootstrapOptions): Promise<Hello> {
+export async function askHello(address: PeerAddress, options: BootstrapCallOptions): Promise<Hello> {
   return (await exchangeHello(address, options)).hello
 }
 
@@ -76,7 +79,7 @@ export async function askHello(address: PeerAddress, options: ClusterBootstrapOp
 export async function sendBootstrap(
   address: PeerAddress,
   bootstrap: ClusterBootstrap,
-  options: ClusterBootstrapOptions,
+  options: BootstrapCallOptions,
 ): Promise<void> {
   const { challenge } = await exchangeHello(address, options)
   const keys = new KeyRing(options.secrets)
@@ -107,52 +110,55 @@ export async function sendBootstrap(
 /** The server side of the hello and bootstrap requests. */
 export class BootstrapEndpoints {
   readonly #keys: KeyRing
+  readonly #clock: Timers
   readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>
   readonly #challenges = new Challenges()
 
-  constructor(keys: KeyRing, handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>) {
+  constructor({ keys, clock }: LaneContext, handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>) {
     this.#keys = keys
+    this.#clock = clock
     this.#handlers = handlers
   }
 
   /** Throws RequestProblem 400, 401. */
-  hello(request: IncomingMessage, response: ServerResponse): void {
-    const from = brokerHeader(request, HEADER.FROM)
-    const nonce = headerOf(request, HEADER.NONCE)
+  hello(connection: IncomingConnection): void {
+    const { headers } = connection
+    const from = brokerHeader(headers, HEADER.FROM)
+    const nonce = headerText(headers, HEADER.NONCE)
     if (
       !isNonce(nonce) ||
-      !isProven(headerOf(request, HEADER.PROOF), this.#keys, (key) => prove(key, 'hello', [from, nonce]))
+      !isProven(headerText(headers, HEADER.PROOF), this.#keys, (key) => prove(key, 'hello', [from, nonce]))
     ) {
       throw notAuthenticated()
     }
-    request.resume()
-    const challenge = this.#challenges.issue()
+    const challenge = this.#challenges.issue(this.#clock.nowMs())
     const body = JSON.stringify(this.#handlers.onHello(from))
-    response.setHeader(HEADER.CHALLENGE, challenge)
-    sendJson(response, 200, body, {
+    respondWithJson(connection, 200, body, {
+      [HEADER.CHALLENGE]: challenge,
       [HEADER.PROOF]: prove(this.#keys.signing, 'welcome', [nonce, challenge, body]),
     })
   }
 
   /** Throws RequestProblem 400, 401, 408, 413. */
-  async form(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const from = brokerHeader(request, HEADER.FROM)
-    const nonce = headerOf(request, HEADER.NONCE)
-    const challenge = headerOf(request, HEADER.CHALLENGE) ?? ''
-    const body = await readBody(request, BOOTSTRAP_BYTES_MAX)
+  async form(connection: IncomingConnection): Promise<void> {
+    const { headers } = connection
+    const from = brokerHeader(headers, HEADER.FROM)
+    const nonce = headerText(headers, HEADER.NONCE)
+    const challenge = headerText(headers, HEADER.CHALLENGE) ?? ''
+    const body = await readFiniteBody(connection, this.#clock, BOOTSTRAP_BYTES_MAX)
     const proofOf = (key: Buffer) => prove(key, 'form', [from, nonce ?? '', challenge, body.toString('utf8')])
-    if (!isNonce(nonce) || !isProven(headerOf(request, HEADER.PROOF), this.#keys, proofOf))
+    if (!isNonce(nonce) || !isProven(headerText(headers, HEADER.PROOF), this.#keys, proofOf))
       throw notAuthenticated()
-    if (!this.#challenges.redeem(challenge)) {
+    if (!this.#challenges.redeem(challenge, this.#clock.nowMs())) {
       throw new RequestProblem(401, 'Stale challenge', 'The challenge is unknown, expired or already used.')
     }
-    const bootstrap = bootstrapSchema.safeParse(parseJson(body)).data
+    const bootstrap = bootstrapSchema.safeParse(parseJsonBody(body)).data
     if (bootstrap === undefined) {
       const detail = `The body needs a 'clusterId' of 1 to 128 characters and 'voters', a list of 1 to ${VOTERS_MAX} replicas.`
       throw new RequestProblem(400, 'Malformed bootstrap request', detail)
     }
     const { status, text } = await this.#take(from, bootstrap)
-    sendJson(response, status, text, {
+    respondWithJson(connection, status, text, {
       [HEADER.PROOF]: prove(this.#keys.signing, 'formed', [nonce, challenge, status, text]),
     })
   }
@@ -173,9 +179,31 @@ export class BootstrapEndpoints {
   }
 }
 
+/** Single-use nonces that expire after `CHALLENGE_TTL_MS`. At the limit, the oldest is evicted. */
+export class Challenges {
+  readonly #issuedAtMs = new Map<string, number>()
+
+  issue(nowMs: number): string {
+    if (this.#issuedAtMs.size >= CHALLENGES_MAX) {
+      const oldest = this.#issuedAtMs.keys().next()
+      if (!oldest.done) this.#issuedAtMs.delete(oldest.value)
+    }
+    const challenge = freshNonce()
+    this.#issuedAtMs.set(challenge, nowMs)
+    return challenge
+  }
+
+  /** Returns true at most once per challenge. */
+  redeem(challenge: string, nowMs: number): boolean {
+    const issuedAtMs = this.#issuedAtMs.get(challenge)
+    this.#issuedAtMs.delete(challenge)
+    return issuedAtMs !== undefined && nowMs - issuedAtMs <= CHALLENGE_TTL_MS
+  }
+}
+
 async function exchangeHello(
   address: PeerAddress,
-  options: ClusterBootstrapOptions,
+  options: BootstrapCallOptions,
 ): Promise<{ readonly hello: Hello; readonly challenge: string }> {
   const keys = new KeyRing(options.secrets)
   const nonce = freshNonce()
@@ -199,7 +227,6 @@ async function exchangeHello(
 interface Reply {
   readonly status: number
   readonly body: string
-  readonly version: string | undefined
   readonly proof: string | undefined
   readonly challenge: string | undefined
 }
@@ -208,58 +235,52 @@ interface Reply {
 function post(
   address: PeerAddress,
   path: string,
-  { tls, timeoutMs }: ClusterBootstrapOptions,
+  { sockets, clock, timeoutMs }: BootstrapCallOptions,
   body: string,
-  headers: Readonly<Record<string, string>>,
+  own: HttpHeaders,
 ): Promise<Reply> {
-  const { host, port } = address
+  const where = `${address.host}:${address.port}`
+  const headers = { ...own, ...VERSION_HEADERS, 'content-type': 'application/json' }
   return new Promise((resolve, reject) => {
-    const request = dial(address, {
-      tls,
-      path,
-      signal: AbortSignal.timeout(timeoutMs),
-      headers: {
-        ...headers,
-        [HEADER.VERSION]: PROTOCOL_VERSION,
-        'content-type': 'application/json',
-        'content-length': Buffer.byteLength(body),
-      },
-    })
-    let isConnected = false
-    request.once('socket', (socket) => socket.once('connect', () => (isConnected = true)))
-    const fail = (error: Error): void => {
-      request.destroy()
-      const mismatch = tlsMismatch(request, error, tls)
-      if (mismatch !== undefined) return reject(new Error(`${host}:${port}: ${mismatch}`, { cause: error }))
-      const Failure = isConnected ? PeerSilent : PeerUnreachable
-      reject(
-        new Failure(`The broker at ${host}:${port} does not respond: ${error.message}`, { cause: error }),
-      )
+    const chunks = new BodyChunks(JSON_BODY_BYTES_MAX)
+    let head: Omit<Reply, 'body'>
+    const end = (): void => {
+      timer.cancel()
+      connection.destroy()
     }
-    request.on('error', fail)
-    request.on('response', (response) => {
-      readBody(response).then((bytes) => {
-        resolve({
-          status: response.statusCode ?? 0,
-          body: bytes.toString('utf8'),
-          version: headerOf(response, HEADER.VERSION),
-          proof: headerOf(response, HEADER.PROOF),
-          challenge: headerOf(response, HEADER.CHALLENGE),
-        })
-      }, fail)
-    })
-    request.end(body)
+    const fail = (reason: string): void => {
+      end()
+      const Failure = connection.isConnected ? PeerSilent : PeerUnreachable
+      reject(new Failure(`The broker at ${where} does not respond: ${reason}`))
+    }
+    const timer = clock.later(() => fail(`No response came within ${timeoutMs} ms.`), timeoutMs)
+    const connection = sockets.dial(
+      address,
+      { path, headers, body },
+      {
+        onResponse(status, received) {
+          head = {
+            status,
+            proof: headerText(received, HEADER.PROOF),
+            challenge: headerText(received, HEADER.CHALLENGE),
+          }
+        },
+        onData(chunk) {
+          if (!chunks.add(chunk)) fail('Its response is too large.')
+        },
+        onEnd(failure) {
+          if (failure !== undefined && failure.kind !== 'rejected') return fail(failure.detail)
+          end()
+          if (failure === undefined) resolve({ ...head, body: chunks.join().toString() })
+          else reject(new Error(`${where}: ${failure.detail}`))
+        },
+      },
+    )
   })
 }
 
-function errorOf(address: PeerAddress, reply: Reply): Error {
-  const { host, port } = address
-  // A broker before version 4 sends no version, and rejects the proof.
-  const isBroker = reply.version !== undefined || reply.status === 401
-  if (isBroker && reply.version !== String(PROTOCOL_VERSION))
-    return new Error(`${host}:${port}: ${versionMismatch(reply.version)}`)
-  if (reply.status === 401) return new Error(`The broker at ${host}:${port} has a different cluster secret.`)
-  return new Error(
-    `The broker at ${host}:${port} responded with ${reply.status}: ${reply.body.slice(0, 500)}`,
-  )
+function errorOf({ host, port }: PeerAddress, { status, body }: Reply): Error {
+  if (status === 401) return new Error(`The broker at ${host}:${port} has a different cluster secret.`)
+  const reason = (problemDetail(body) ?? body).slice(0, 500)
+  return new Error(`The broker at ${host}:${port} responded with ${status}: ${reason}`)
 }

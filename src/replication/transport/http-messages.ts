@@ -1,7 +1,37 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BrokerId } from '../../base/ids.ts'
+import type { Timers } from '../../base/time/clock.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
 import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS, JSON_VALUES_MAX } from './limits.ts'
+import type { HttpHeaders, IncomingConnection } from './sockets.ts'
+
+/**
+ * The versions of the protocol between brokers that this one speaks. Two brokers use the highest that both speak.
+ * - 4: a frame with bytes after its known fields is malformed.
+ * - 5: a reader ignores them, so a later version may add fields for peers from this version on.
+ */
+export const PROTOCOL_VERSIONS = { min: 4, max: 5 } as const
+
+/** The headers of requests and responses between brokers. */
+export const HEADER = {
+  /** The sender's lowest version. In the response that opens a lane, the agreed one. */
+  VERSION: 'synod-version',
+  /** The dialer's highest version. The default is its lowest. */
+  VERSION_MAX: 'synod-version-max',
+  FROM: 'synod-from',
+  TO: 'synod-to',
+  CLUSTER: 'synod-cluster',
+  BOOT: 'synod-boot',
+  ADDRESS: 'synod-address',
+  NONCE: 'synod-nonce',
+  CHALLENGE: 'synod-challenge',
+  PROOF: 'synod-proof',
+} as const
+
+/** Every request and every finite response has them. */
+export const VERSION_HEADERS = {
+  [HEADER.VERSION]: String(PROTOCOL_VERSIONS.min),
+  [HEADER.VERSION_MAX]: String(PROTOCOL_VERSIONS.max),
+}
 
 const CHUNKS_MAX = 16
 
@@ -21,67 +51,84 @@ export class RequestProblem extends Error {
   }
 }
 
-export function sendJson(response: ServerResponse, status: number, json: string, headers = {}): void {
-  response.writeHead(status, {
-    'content-type': 'application/json',
-    'cache-control': 'no-store',
-    'content-length': Buffer.byteLength(json),
-    ...headers,
-  })
-  response.end(json)
-}
+type Responder = Pick<IncomingConnection, 'respond'>
 
-/** Also closes the connection, because the request body may be endless. */
-export function sendProblem(
-  request: IncomingMessage,
-  response: ServerResponse,
-  problem: RequestProblem,
+export function respondWithJson(
+  connection: Responder,
+  status: number,
+  json: string,
+  headers: HttpHeaders = {},
 ): void {
-  if (response.headersSent) {
-    request.socket.destroy()
-    return
-  }
-  const { status, title, message: detail, hint } = problem
-  const headers = { 'content-type': 'application/problem+json', connection: 'close' }
-  response.once('finish', () => request.socket.destroySoon())
-  sendJson(response, status, `${JSON.stringify({ status, title, detail, hint })}\n`, headers)
+  const common = { 'content-type': 'application/json', 'cache-control': 'no-store', ...VERSION_HEADERS }
+  connection.respond(status, { ...common, ...headers }, json)
 }
 
-/** Reads a finite body. Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
-export function readBody(message: IncomingMessage, bytesMax = JSON_BODY_BYTES_MAX): Promise<Buffer> {
+export function respondWithProblem(
+  connection: Responder,
+  { status, title, message: detail, hint }: RequestProblem,
+): void {
+  const headers = { 'content-type': 'application/problem+json', connection: 'close' }
+  respondWithJson(connection, status, `${JSON.stringify({ status, title, detail, hint })}\n`, headers)
+}
+
+/** Collects a body of bounded size. */
+export class BodyChunks {
+  readonly #chunks: Buffer[] = []
+  #roomBytes: number
+
+  constructor(bytesMax: number) {
+    this.#roomBytes = bytesMax
+  }
+
+  /** Returns false, and drops the chunk, once the body is too large. */
+  add(chunk: Buffer): boolean {
+    this.#roomBytes -= chunk.length
+    if (this.#roomBytes < 0) return false
+    // A list of one-byte chunks would take hundreds of times their size.
+    if (this.#chunks.push(chunk) > CHUNKS_MAX) this.#chunks.push(Buffer.concat(this.#chunks.splice(0)))
+    return true
+  }
+
+  join(): Buffer {
+    return Buffer.concat(this.#chunks)
+  }
+}
+
+/** Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
+export function readFiniteBody(
+  connection: IncomingConnection,
+  clock: Timers,
+  bytesMax = JSON_BODY_BYTES_MAX,
+): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = []
-    let byteLength = 0
-    const timer = setTimeout(() => {
-      fail(
-        new RequestProblem(408, 'Request timeout', `The body did not end within ${JSON_BODY_TIMEOUT_MS} ms.`),
-      )
-    }, JSON_BODY_TIMEOUT_MS)
-    const fail = (problem: RequestProblem): void => {
-      clearTimeout(timer)
-      message.removeAllListeners('data')
-      reject(problem)
+    const chunks = new BodyChunks(bytesMax)
+    const fail = (status: number, title: string, detail: string): void => {
+      timer.cancel()
+      reject(new RequestProblem(status, title, detail))
     }
-    message.on('data', (chunk: Buffer) => {
-      byteLength += chunk.length
-      // A list of one-byte chunks would take hundreds of times their size.
-      if (chunks.push(chunk) > CHUNKS_MAX) chunks.push(Buffer.concat(chunks.splice(0)))
-      if (byteLength > bytesMax) {
-        fail(new RequestProblem(413, 'Body too large', `The body has more than ${bytesMax} bytes.`))
-      }
-    })
-    message.on('end', () => {
-      clearTimeout(timer)
-      resolve(Buffer.concat(chunks, byteLength))
-    })
-    message.on('close', () =>
-      fail(new RequestProblem(400, 'Body incomplete', 'The connection closed before the body ended.')),
+    const timer = clock.later(
+      () => fail(408, 'Request timeout', `The body did not end within ${JSON_BODY_TIMEOUT_MS} ms.`),
+      JSON_BODY_TIMEOUT_MS,
     )
+    let fits = true
+    connection.read({
+      onData(chunk) {
+        if (!fits) return
+        fits = chunks.add(chunk)
+        if (!fits) fail(413, 'Body too large', `The body has more than ${bytesMax} bytes.`)
+      },
+      onEnd(failure) {
+        if (failure !== undefined)
+          return fail(400, 'Body incomplete', 'The connection closed before the body ended.')
+        timer.cancel()
+        resolve(chunks.join())
+      },
+    })
   })
 }
 
 /** Throws RequestProblem 400. */
-export function parseJson(body: Buffer): unknown {
+export function parseJsonBody(body: Buffer): unknown {
   // Commas, braces and brackets. Large messages are large because of their base64, which has none.
   let valueCount = 0
   for (let at = 0; at < body.length; at++)
@@ -95,14 +142,14 @@ export function parseJson(body: Buffer): unknown {
   }
 }
 
-export function headerOf(message: IncomingMessage, name: string): string | undefined {
-  const value = message.headers[name]
+export function headerText(headers: HttpHeaders, name: string): string | undefined {
+  const value = headers[name]
   return typeof value === 'string' ? value : undefined
 }
 
 /** Throws RequestProblem 400. */
-export function brokerHeader(request: IncomingMessage, name: string): BrokerId {
-  const text = headerOf(request, name) ?? ''
+export function brokerHeader(headers: HttpHeaders, name: string): BrokerId {
+  const text = headerText(headers, name) ?? ''
   const value = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0
   if (value < 1 || value > 0xffff) {
     throw new RequestProblem(
@@ -112,4 +159,14 @@ export function brokerHeader(request: IncomingMessage, name: string): BrokerId {
     )
   }
   return value as BrokerId
+}
+
+/** The `detail` of a problem document, if the body is one. */
+export function problemDetail(body: string): string | undefined {
+  try {
+    const { detail } = JSON.parse(body) as { readonly detail?: unknown }
+    return typeof detail === 'string' ? detail : undefined
+  } catch {
+    return undefined
+  }
 }

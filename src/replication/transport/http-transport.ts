@@ -1,24 +1,25 @@
 import type { Pool } from '../../base/pools/pool.ts'
 import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
-import type { ListenerTls } from '../../base/listener/tls-front.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import { PauseDetector } from '../../base/time/pause-detector.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import type { Logger } from '../../base/observability/logger.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import type { Digest } from '../digest.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { isLoopback } from '../../base/loopback.ts'
-import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { FrameTooLargeError } from './codec/frames.ts'
 import { newCounters, type TransportCounters } from './counters.ts'
-import type { DialTls } from './dial.ts'
-import { InternalListener } from './internal-listener.ts'
+import { InternalEndpoints } from './endpoints.ts'
 import { KeyRing } from './key-ring.ts'
 import { IncomingLanes } from './lanes/incoming-lanes.ts'
-import type { LaneContext } from './lanes/outgoing-lane.ts'
-import { CONNECTIONS_MAX, SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
+import { DEFAULT_LANE_TUNING, type LaneContext, type LaneTuning } from './lanes/lane-context.ts'
+import { SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
 import { PeerLink } from './peer-link.ts'
-import { QuietLog, type TransportLog } from './quiet-log.ts'
+import { QuietLog } from './quiet-log.ts'
+import type { Sockets } from './sockets.ts'
 import {
   PeerUnreachable,
   type PeerAddress,
@@ -36,34 +37,28 @@ export interface HttpTransportOptions {
   readonly clusterId: () => string
   /** Each has at least 32 random bytes. Empty only when bound to loopback. */
   readonly secrets: ClusterSecrets
-  /** For incoming connections. */
-  readonly listenTls?: ListenerTls | undefined
-  /** For outgoing connections. */
-  readonly dialTls?: DialTls | undefined
+  readonly clock: Clock
+  readonly sockets: Sockets
   /** Port 0 selects a free port. */
-  readonly bind: { readonly host: string; readonly port: number }
+  readonly bind: PeerAddress
   /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
   readonly ownAddress?: (port: number) => PeerAddress
-  /** Lowers the limit on incoming connections, for a process with few file descriptors. */
-  readonly connectionsMax?: number
-  readonly log: TransportLog
+  readonly logger: Pick<Logger, 'warn'>
+  readonly tuning?: LaneTuning
   /** Permits a non-loopback address without a secret. */
   readonly isInsecureAllowed?: boolean
 }
 
-/** The `Transport` between processes: lanes over HTTP/1.1, and the internal listener with all its endpoints. */
+/** Lanes to all peers, and the internal port with all its endpoints. Tests and simulators run it over sockets in memory. */
 export class HttpTransport implements Transport {
   readonly #options: HttpTransportOptions
-  readonly #log: QuietLog
   readonly #counters = newCounters()
   readonly #context: LaneContext
   readonly #links = new Map<BrokerId, PeerLink>()
-  readonly #closing = new Set<Promise<void>>()
   #peers: ReadonlyMap<BrokerId, PeerPlace> = new Map()
-  #listener: InternalListener | undefined
   #handlers: TransportHandlers | undefined
   #incoming: IncomingLanes | undefined
-  #silenceTimer: NodeJS.Timeout | undefined
+  #silenceChecks: Ticker | undefined
   #isStarted = false
   #isStopped = false
 
@@ -82,12 +77,14 @@ export class HttpTransport implements Transport {
       )
     }
     this.#options = options
-    this.#log = new QuietLog(options.log)
     this.#context = {
       self,
       bootId,
       keys: new KeyRing(secrets),
-      tls: options.dialTls,
+      clock: options.clock,
+      sockets: options.sockets,
+      tuning: options.tuning ?? DEFAULT_LANE_TUNING,
+      log: new QuietLog(options.logger),
       counters: this.#counters,
       clusterId: options.clusterId,
       ownAddress: () => options.ownAddress?.(this.port),
@@ -95,13 +92,12 @@ export class HttpTransport implements Transport {
   }
 
   get port(): number {
-    invariant(this.#listener !== undefined, 'The transport must be started before its port is read.')
-    return this.#listener.port
+    return this.#options.sockets.port
   }
 
   /** Empty until the transport has started. */
   get pools(): Pool[] {
-    return this.#listener === undefined ? [] : [this.#listener.connections]
+    return this.#options.sockets.pools
   }
 
   /** Returns a snapshot. */
@@ -111,27 +107,20 @@ export class HttpTransport implements Transport {
 
   /** Resolves when the listener accepts connections. Rejects if the address cannot be bound. */
   async start(handlers: TransportHandlers): Promise<void> {
-    invariant(this.#listener === undefined && !this.#isStopped, 'A transport is started once.')
-    const { secrets, bind, connectionsMax = CONNECTIONS_MAX } = this.#options
+    invariant(this.#handlers === undefined && !this.#isStopped, 'A transport is started once.')
+    const { secrets, bind, sockets } = this.#options
+    const context = this.#context
     this.#handlers = handlers
     this.#incoming = new IncomingLanes({
-      context: this.#context,
+      context,
       handlers,
-      log: this.#log,
       onHeard: (peer) => this.#onHeard(peer),
       onArrived: (peer) => this.#links.get(peer)?.open(),
     })
-    this.#listener = new InternalListener({
-      secrets,
-      tls: this.#options.listenTls,
-      connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
-      handlers,
-      incoming: this.#incoming,
-      bootstrap: new BootstrapEndpoints(this.#context.keys, handlers),
-      counters: this.#counters,
-      log: this.#log,
-    })
-    await this.#listener.listen(bind)
+    const endpoints = new InternalEndpoints({ context, secrets, handlers, incoming: this.#incoming })
+    const { log, counters } = context
+    await sockets.listen(bind, { serve: (connection) => endpoints.serve(connection), log, counters })
+    if (this.#isStopped) return
     this.#isStarted = true
     this.#watchSilence()
     this.#connect()
@@ -150,7 +139,7 @@ export class HttpTransport implements Transport {
       if (!(error instanceof FrameTooLargeError)) throw error
       this.#counters.oversizedFrames++
       const facts = { to, group, kind: message.kind, reason: error.message }
-      this.#log.warnOnce(`oversized ${group}`, 'A message is too large to be sent.', facts)
+      this.#context.log.warnOnce(`oversized ${group}`, 'A message is too large to be sent.', facts)
     }
   }
 
@@ -177,11 +166,10 @@ export class HttpTransport implements Transport {
   async stop({ isGraceful = false } = {}): Promise<void> {
     if (isGraceful) await this.#incoming?.sayGoodbye()
     this.#isStopped = true
-    clearInterval(this.#silenceTimer)
+    this.#silenceChecks?.stop()
     for (const [broker, link] of this.#links) this.#disconnect(broker, link)
     this.#incoming?.close()
-    await this.#listener?.close()
-    await Promise.all(this.#closing)
+    await this.#options.sockets.close()
   }
 
   #linkTo(peer: BrokerId): PeerLink | undefined {
@@ -210,7 +198,6 @@ export class HttpTransport implements Transport {
         peer: broker,
         place,
         context: this.#context,
-        log: this.#log,
         onHeard: () => this.#handlers?.onHeard(broker),
         onRefused: () => this.#handlers?.onRefused(broker),
         onBlocked: (isBlocked) => this.#handlers?.onBlocked?.(broker, isBlocked),
@@ -223,16 +210,16 @@ export class HttpTransport implements Transport {
 
   #disconnect(broker: BrokerId, link: PeerLink): void {
     this.#links.delete(broker)
-    const closed = link.close()
-    this.#closing.add(closed)
-    void closed.then(() => this.#closing.delete(closed))
+    link.close()
   }
 
   #watchSilence(): void {
-    const pauses = new PauseDetector(KEEPALIVE_MS * 3, performance.now())
-    this.#silenceTimer = setInterval(() => {
-      if (pauses.check(performance.now()) > 0) return
+    const { clock } = this.#options
+    const pauses = new PauseDetector(KEEPALIVE_MS * 3, clock.nowMs())
+    this.#silenceChecks = new Ticker(clock, KEEPALIVE_MS, () => {
+      if (pauses.check(clock.nowMs()) > 0) return
       for (const link of this.#links.values()) link.checkSilence()
-    }, KEEPALIVE_MS)
+    })
+    this.#silenceChecks.start()
   }
 }

@@ -2,6 +2,7 @@ import { MalformedBytesError } from '../../base/codec/bytes.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
+import type { Clock, Timer } from '../../base/time/clock.ts'
 import {
   decodePayload,
   encodeFrame,
@@ -11,14 +12,14 @@ import {
   type ReceivedFrame,
 } from './codec/frames.ts'
 import { GOODBYE_ID } from './codec/request-codec.ts'
-import { REQUEST_DEADLINE_MS_MAX, OUTSTANDING_REQUESTS_MAX, SMALL_RESPONSE_BYTES_MAX } from './limits.ts'
-import type { QuietLog } from './quiet-log.ts'
+import type { LaneContext } from './lanes/lane-context.ts'
+import { REQUEST_DEADLINE_MS_MAX, SMALL_RESPONSE_BYTES_MAX } from './limits.ts'
 import type { PeerRequest, TransportHandlers } from './transport.ts'
 
 export interface IncomingRequestsOptions {
   readonly from: BrokerId
   readonly onRequest: TransportHandlers['onRequest']
-  readonly log: QuietLog
+  readonly context: Pick<LaneContext, 'clock' | 'log' | 'tuning'>
   /** Whether a large response fits in the queue without using the space reserved for small ones. */
   hasRoomFor(byteLength: number): boolean
   /** Sends a frame in the lane's HTTP response. */
@@ -29,6 +30,7 @@ export interface IncomingRequestsOptions {
 export class IncomingRequests {
   readonly #options: IncomingRequestsOptions
   readonly #running = new Map<number, RunningRequest>()
+  readonly #stopProcess = (error: unknown) => stopProcess(this.#options.context.clock, error)
   #lastId = 0
 
   constructor(options: IncomingRequestsOptions) {
@@ -64,16 +66,17 @@ export class IncomingRequests {
     const { id, deadlineMs, kind, body } = decodePayload(FRAME.REQUEST, frame)
     this.#lastId = Math.max(this.#lastId, id)
     if (this.#running.has(id)) throw new MalformedBytesError(`Request ${id} is already running.`)
-    if (this.#running.size >= OUTSTANDING_REQUESTS_MAX) {
+    const { clock, tuning } = this.#options.context
+    if (this.#running.size >= tuning.requestsMax) {
       this.#replyError(
         id,
         new SynodError('overloaded', 'The broker has too many concurrent requests from this peer.'),
       )
       return
     }
-    const running = new RunningRequest(deadlineMs)
+    const running = new RunningRequest(clock, deadlineMs)
     this.#running.set(id, running)
-    this.#run(id, running, { kind, group: frame.group, body }).catch(stopProcess)
+    this.#run(id, running, { kind, group: frame.group, body }).catch(this.#stopProcess)
   }
 
   async #run(id: number, running: RunningRequest, request: PeerRequest): Promise<void> {
@@ -112,16 +115,20 @@ export class IncomingRequests {
   /** Logs an unexpected error and hides its details from the peer. */
   #expected(kind: string, error: unknown): SynodError {
     if (error instanceof SynodError) return error
-    const { from, log } = this.#options
+    const { from, context } = this.#options
     const reason = error instanceof Error ? error.message : String(error)
-    log.warnOnce(`request ${kind} failed: ${reason}`, 'A request from a peer failed.', { from, kind, reason })
+    context.log.warnOnce(`request ${kind} failed: ${reason}`, 'A request from a peer failed.', {
+      from,
+      kind,
+      reason,
+    })
     return new SynodError('internal', `The broker failed to execute '${kind}'.`, { cause: error })
   }
 }
 
 /** Rethrows outside the promise chain to crash the process. A broker must not continue after a violated invariant. */
-export function stopProcess(error: unknown): void {
-  setImmediate(() => {
+export function stopProcess(clock: Clock, error: unknown): void {
+  clock.soon(() => {
     throw error
   })
 }
@@ -132,14 +139,17 @@ export function stopProcess(error: unknown): void {
  */
 class RunningRequest {
   readonly deadlineMs: number
+  readonly #clock: Clock
   readonly #endMs: number
   #controller: AbortController | undefined
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
   #abortReason: Error | undefined
+  #hasEnded = false
 
-  constructor(deadlineMs: number) {
+  constructor(clock: Clock, deadlineMs: number) {
+    this.#clock = clock
     this.deadlineMs = deadlineMs
-    this.#endMs = performance.now() + Math.min(deadlineMs, REQUEST_DEADLINE_MS_MAX)
+    this.#endMs = clock.nowMs() + Math.min(deadlineMs, REQUEST_DEADLINE_MS_MAX)
   }
 
   /** Aborted when the sender cancels, the lane breaks, or the deadline passes. */
@@ -147,11 +157,11 @@ class RunningRequest {
     if (this.#controller !== undefined) return this.#controller.signal
     this.#controller = new AbortController()
     if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason)
-    else
-      this.#timer = setTimeout(
+    else if (!this.#hasEnded)
+      this.#timer = this.#clock.later(
         () => this.abort(new Error('The deadline of the request passed.')),
-        this.#endMs - performance.now(),
-      ).unref()
+        this.#endMs - this.#clock.nowMs(),
+      )
     return this.#controller.signal
   }
 
@@ -163,6 +173,7 @@ class RunningRequest {
 
   /** Call it when the request has completed or been abandoned. */
   end(): void {
-    clearTimeout(this.#timer)
+    this.#hasEnded = true
+    this.#timer?.cancel()
   }
 }

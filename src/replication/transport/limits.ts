@@ -33,7 +33,7 @@ export const SMALL_RESPONSE_BYTES_MAX = 1 * KIB
 /** Queue space that large responses must leave free, so that every request can get a small response. */
 export const SMALL_RESPONSES_RESERVED_BYTES =
   OUTSTANDING_REQUESTS_MAX * (SMALL_RESPONSE_BYTES_MAX + FRAME_OVERHEAD_BYTES)
-/** Caps the deadline that a peer sends. A timer above 2^31 ms would fire immediately. */
+/** Caps the deadline that a peer sends. */
 export const REQUEST_DEADLINE_MS_MAX = 3_600_000
 /** How long a request waits for a lane that is being opened. */
 export const OPENING_WAIT_MS_MAX = 100
@@ -56,8 +56,8 @@ export const KEEPALIVE_MS = 500
 export const SILENCE_MS_MAX = 3_000
 /** An idle lane is probed this often, so that firewalls keep the connection open. */
 export const QUIET_MS_MAX = 10_000
-/** Write timeout of a flush. One millisecond is added per 100 bytes. */
-export const STALL_MS_MAX = 40_000
+/** How long the socket may take no data. One millisecond is added per 100 bytes. */
+export const WRITE_TIMEOUT_MS = 40_000
 
 /** Enough for the largest cluster, plus headroom for reconnections, bootstrap and operators. */
 export const CONNECTIONS_MAX = LANES.length * BROKERS_PER_CLUSTER_MAX + 256

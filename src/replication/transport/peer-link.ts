@@ -3,6 +3,7 @@ import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import type { Digest } from '../digest.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
+import type { Clock } from '../../base/time/clock.ts'
 import {
   decodePayload,
   encodeFrame,
@@ -13,18 +14,18 @@ import {
   type EncodedFrame,
   type ReceivedFrame,
 } from './codec/frames.ts'
+import type { LaneContext } from './lanes/lane-context.ts'
+import type { FrameRank } from './lanes/lane-queue.ts'
 import type { SessionEnd } from './lanes/lane-session.ts'
-import { OutgoingLane, type LaneContext } from './lanes/outgoing-lane.ts'
+import { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
 import { PendingRequests } from './pending-requests.ts'
-import type { QuietLog } from './quiet-log.ts'
 import { isSameAddress, type PeerAddress, type PeerPlace, type PeerRequest } from './transport.ts'
 
 export interface PeerLinkOptions {
   readonly peer: BrokerId
   readonly place: PeerPlace
   readonly context: LaneContext
-  readonly log: QuietLog
   onHeard(): void
   onRefused(): void
   onBlocked(isBlocked: boolean): void
@@ -44,6 +45,7 @@ const BLOCKED_WARNING =
  */
 export class PeerLink {
   readonly #options: PeerLinkOptions
+  readonly #clock: Clock
   readonly #lanes: Readonly<Record<LaneName, OutgoingLane>>
   readonly #requests: PendingRequests
   readonly #refusals = new RefusalWatch()
@@ -60,13 +62,14 @@ export class PeerLink {
   constructor(options: PeerLinkOptions) {
     this.#place = options.place
     this.#options = options
+    this.#clock = options.context.clock
     this.#lanes = {
       ctl: this.#lane('ctl'),
       data: this.#lane('data'),
       bulk: this.#lane('bulk'),
       fwd: this.#lane('fwd'),
     }
-    this.#requests = new PendingRequests(this.#lanes.fwd)
+    this.#requests = new PendingRequests(this.#lanes.fwd, options.context)
   }
 
   /** The address that is currently connected or being dialled. */
@@ -110,7 +113,7 @@ export class PeerLink {
 
   /** Records that authenticated data arrived from the peer, on any incoming or outgoing lane. */
   heard(): void {
-    this.#refusals.heard(performance.now())
+    this.#refusals.heard(this.#clock.nowMs())
     this.#options.onHeard()
   }
 
@@ -121,17 +124,17 @@ export class PeerLink {
   checkSilence(): void {
     const isAwaitingKeepalive =
       this.#lanes.ctl.state === 'open' && this.#controlSentAtMs > this.#controlHeardAtMs
-    if (isAwaitingKeepalive && performance.now() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
+    if (isAwaitingKeepalive && this.#clock.nowMs() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
       for (const lane of LANES) this.#lanes[lane].reset(`No data arrived for ${SILENCE_MS_MAX} ms.`)
     }
     for (const lane of LANES) this.#lanes[lane].checkSilence()
   }
 
-  /** Closes the link permanently and rejects pending requests. Resolves when all sockets are closed. */
-  async close(): Promise<void> {
+  /** Closes the link permanently and rejects pending requests. */
+  close(): void {
     this.#ends.clear()
     this.#checkBlocked()
-    await Promise.all(LANES.map((lane) => this.#lanes[lane].close()))
+    for (const lane of LANES) this.#lanes[lane].close()
   }
 
   #lane(lane: LaneName): OutgoingLane {
@@ -148,27 +151,27 @@ export class PeerLink {
     })
   }
 
-  #offer(lane: LaneName, frame: EncodedFrame, rank: 'accept' | 'ordinary' | 'heartbeat'): void {
-    if (lane === 'ctl') this.#controlSentAtMs = performance.now()
-    this.#lanes[lane].offer({ ...frame, rank })
+  #offer(lane: LaneName, { chunks, byteLength }: EncodedFrame, rank: FrameRank): void {
+    if (lane === 'ctl') this.#controlSentAtMs = this.#clock.nowMs()
+    this.#lanes[lane].offer({ chunks, byteLength, rank })
   }
 
   #onOpen(lane: LaneName): void {
     this.#ends.delete(lane)
     this.#checkBlocked()
     this.#refusals.interrupted()
-    this.#options.log.ended(this.#topic())
-    this.#options.log.ended(this.#topic('rejected'))
+    this.#options.context.log.ended(this.#topic())
+    this.#options.context.log.ended(this.#topic('rejected'))
     if (lane === 'ctl') {
       this.#isReached = true
-      this.#controlHeardAtMs = performance.now()
+      this.#controlHeardAtMs = this.#clock.nowMs()
       for (const other of LANES) this.#lanes[other].dial()
     }
     this.heard()
   }
 
   #onFlush(lane: LaneName, flush: Buffer): void {
-    if (lane === 'ctl') this.#controlHeardAtMs = performance.now()
+    if (lane === 'ctl') this.#controlHeardAtMs = this.#clock.nowMs()
     this.heard()
     try {
       for (const frame of framesOf(flush)) {
@@ -210,27 +213,27 @@ export class PeerLink {
     for (const other of LANES) this.#lanes[other].dropQueued()
     if (end.kind === 'duplicate') this.#options.onDuplicateBrokerId(end.detail)
     if (end.kind !== 'refused') return this.#refusals.interrupted()
-    if (this.#refusals.refused(performance.now())) this.#options.onRefused()
+    if (this.#refusals.refused(this.#clock.nowMs())) this.#options.onRefused()
   }
 
   #checkBlocked(): void {
     const isBlocked = [...this.#ends.values()].some((count) => count >= BLOCKED_AFTER_ENDS)
     if (isBlocked === this.#isBlocked) return
     this.#isBlocked = isBlocked
-    const { peer, log, onBlocked } = this.#options
+    const { peer, context, onBlocked } = this.#options
     const topic = `peer ${peer} blocked`
-    if (isBlocked) log.warnOnce(topic, BLOCKED_WARNING, { peer })
-    else log.ended(topic)
+    if (isBlocked) context.log.warnOnce(topic, BLOCKED_WARNING, { peer })
+    else context.log.ended(topic)
     onBlocked(isBlocked)
   }
 
   #report(lane: LaneName, end: SessionEnd): void {
     if (end.kind === 'closed') return
-    const { peer, log } = this.#options
+    const { peer, context } = this.#options
     const { address } = this
     const facts = { peer, lane, address: `${address.host}:${address.port}`, reason: end.detail }
     const isOrdinary = end.kind === 'refused' || end.kind === 'unreachable' || end.kind === 'lost'
-    log.warnOnce(
+    context.log.warnOnce(
       this.#topic(end.kind === 'duplicate' ? 'rejected' : end.kind),
       isOrdinary ? 'A broker cannot be reached.' : 'A peer rejected the connection or sent invalid data.',
       facts,

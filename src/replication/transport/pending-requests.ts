@@ -1,9 +1,11 @@
 import { SynodError } from '../../base/errors.ts'
+import type { Clock, Timer } from '../../base/time/clock.ts'
 import { encodeFrame, FRAME, FRAME_HEADER_BYTES } from './codec/frames.ts'
 import { GOODBYE_ID, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
+import type { LaneContext, LaneTuning } from './lanes/lane-context.ts'
 import type { OutgoingFrame, QueueHandle } from './lanes/lane-queue.ts'
 import type { OutgoingLane } from './lanes/outgoing-lane.ts'
-import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
+import { OPENING_WAIT_MS_MAX } from './limits.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 
 type RequestLane = Pick<OutgoingLane, 'state' | 'hasRoomFor' | 'offer' | 'withdraw'>
@@ -24,11 +26,15 @@ interface Pending {
  */
 export class PendingRequests {
   readonly #lane: RequestLane
+  readonly #clock: Clock
+  readonly #tuning: LaneTuning
   readonly #pending = new Map<number, Pending>()
   #lastId = 0
 
-  constructor(lane: RequestLane) {
+  constructor(lane: RequestLane, { clock, tuning }: Pick<LaneContext, 'clock' | 'tuning'>) {
     this.#lane = lane
+    this.#clock = clock
+    this.#tuning = tuning
   }
 
   get count(): number {
@@ -45,20 +51,20 @@ export class PendingRequests {
     if (this.#lane.state === 'failed' || this.#lane.state === 'closed') {
       return Promise.reject(new PeerUnreachable('No lane to the broker is open.'))
     }
-    if (this.#pending.size >= OUTSTANDING_REQUESTS_MAX || !this.#lane.hasRoomFor(request.body.length)) {
+    if (this.#pending.size >= this.#tuning.requestsMax || !this.#lane.hasRoomFor(request.body.length)) {
       const detail = 'Too many requests to another broker are in flight.'
       return Promise.reject(new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
     }
     const id = ++this.#lastId
-    const deadlineAtMs = performance.now() + options.timeoutMs
+    const deadlineAtMs = this.#clock.nowMs() + options.timeoutMs
     return new Promise<Uint8Array>((resolve, reject) => {
-      const timer = setTimeout(() => this.#giveUp(id, 'The request timed out.'), options.timeoutMs)
+      const timer = this.#clock.later(() => this.#giveUp(id, 'The request timed out.'), options.timeoutMs)
       const onAbort = (): void => this.#giveUp(id, 'The request was cancelled.')
       signal?.addEventListener('abort', onAbort, { once: true })
       const openingTimer = this.#lane.state === 'open' ? undefined : this.#watchOpening(id)
       const release = (): void => {
-        clearTimeout(timer)
-        clearTimeout(openingTimer)
+        timer.cancel()
+        openingTimer?.cancel()
         signal?.removeEventListener('abort', onAbort)
       }
       const pending: Pending = { isSent: false, handle: undefined, release, resolve, reject }
@@ -94,25 +100,23 @@ export class PendingRequests {
 
   #frameOf(id: number, pending: Pending, request: PeerRequest, deadlineAtMs: number): OutgoingFrame {
     const { group, kind, body } = request
-    const frame = encodeFrame(group, FRAME.REQUEST, { id, deadlineMs: 0, kind, body })
+    const { chunks, byteLength } = encodeFrame(group, FRAME.REQUEST, { id, deadlineMs: 0, kind, body })
     return {
-      ...frame,
+      chunks,
+      byteLength,
       rank: 'ordinary',
       onSend: () => {
         pending.isSent = true
-        const leftMs = Math.max(0, Math.floor(deadlineAtMs - performance.now()))
-        frame.chunks[0]?.writeUInt32BE(
-          Math.min(leftMs, 0xffffffff),
-          FRAME_HEADER_BYTES + REQUEST_DEADLINE_OFFSET,
-        )
+        const leftMs = Math.max(0, Math.floor(deadlineAtMs - this.#clock.nowMs()))
+        chunks[0]?.writeUInt32BE(Math.min(leftMs, 0xffffffff), FRAME_HEADER_BYTES + REQUEST_DEADLINE_OFFSET)
       },
       onDropped: () =>
         this.#settle(id)?.reject(new PeerUnreachable('The connection was lost before the request was sent.')),
     }
   }
 
-  #watchOpening(id: number): NodeJS.Timeout {
-    return setTimeout(() => {
+  #watchOpening(id: number): Timer {
+    return this.#clock.later(() => {
       if (this.#lane.state !== 'open') this.#giveUp(id, 'No lane to the broker is open.')
     }, OPENING_WAIT_MS_MAX)
   }

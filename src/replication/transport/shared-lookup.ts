@@ -76,4 +76,3 @@ export class SharedLookup {
 
 /** Used for all connections to other brokers. */
 export const brokerNames = new SharedLookup(lookup)
-export const lookupBroker = brokerNames.lookup

@@ -1,5 +1,4 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
 import { z } from 'zod'
 import type { MessageKind } from '../../consensus/paxos/messages.ts'
 import { brokerId, groupId } from '../../base/ids.ts'
@@ -12,7 +11,8 @@ import {
   parseFields,
 } from './codec/message-json.ts'
 import { isObject } from './codec/request-codec.ts'
-import { parseJson, readBody, RequestProblem } from './http-messages.ts'
+import { headerText, parseJsonBody, RequestProblem } from './http-messages.ts'
+import type { IncomingConnection } from './sockets.ts'
 import type { TransportHandlers } from './transport.ts'
 
 /** The message kinds that each endpoint accepts. The first is the default. */
@@ -32,19 +32,14 @@ export function isTypedMessagePath(path: string): boolean {
   return KINDS_OF_PATH.has(path)
 }
 
-/**
- * Handles an operator's `{group, from, message}` and returns the core's replies. The request must come from loopback,
- * with the secret in hex as its bearer token. Throws RequestProblem 400, 401 or 403.
- */
+/** Handles an operator's `{group, from, message}` and returns the core's replies. Throws RequestProblem 400. */
 export async function handleTypedMessage(
-  request: IncomingMessage,
   path: string,
-  secrets: readonly Buffer[],
+  body: Buffer,
   handlers: TransportHandlers,
 ): Promise<{ readonly messages: readonly unknown[] }> {
-  authorize(request, secrets)
   const kinds = KINDS_OF_PATH.get(path) ?? []
-  const json = parseJson(await readBody(request))
+  const json = parseJsonBody(body)
   if (!isObject(json) || !isObject(json['message'])) {
     const hint = 'For example {"group": 1, "from": 2, "message": {…}}.'
     throw malformedMessage("The body must be an object with 'group', 'from' and 'message'.", hint)
@@ -58,12 +53,13 @@ export async function handleTypedMessage(
   return { messages: replies.map(messageToJson) }
 }
 
-function authorize(request: IncomingMessage, secrets: readonly Buffer[]): void {
-  if (!isLoopback(request.socket.remoteAddress)) {
+/** The request must come from loopback, with the secret in hex as its bearer token. Throws RequestProblem 401 or 403. */
+export function authorizeOperator(request: IncomingConnection, secrets: readonly Buffer[]): void {
+  if (!isLoopback(request.remoteAddress)) {
     throw new RequestProblem(403, 'Loopback only', 'JSON messages are accepted only from this machine.')
   }
   if (secrets.length === 0) return
-  const given = request.headers.authorization ?? ''
+  const given = headerText(request.headers, 'authorization') ?? ''
   // Hash both values first, so that timing reveals neither the contents nor the length.
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   if (!secrets.some((secret) => timingSafeEqual(digest(given), digest(`Bearer ${secret.toString('hex')}`)))) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createServer } from 'node:http'
+import { request as tlsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { Access } from '../../../clients/typescript/src/access.ts'
@@ -10,7 +11,6 @@ import { fetchKeys } from '../../../src/services/access/jwt/fetch-keys.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
 import type { Port } from '../../../src/base/listener/tls-options.ts'
-import { dial } from '../../../src/replication/transport/dial.ts'
 import { TestIssuer } from '../../services/access/issuers/test-issuer.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -85,10 +85,7 @@ test('an intermediate CA alone is a trust anchor in every CA file, and its sibli
     const certificates = load('internal', own, team.cert)
     const ask = async (peer: KeyPair) => {
       const { port } = await serve('internal', peer)
-      const request = dial(
-        { host: '127.0.0.1', port },
-        { tls: () => certificates.dial, path: '/', headers: {} },
-      )
+      const request = tlsRequest({ ...certificates.dial, host: '127.0.0.1', port, agent: false })
       return new Promise((resolve, reject) =>
         request
           .on('response', (response) => resolve(text(response)))

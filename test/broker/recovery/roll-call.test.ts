@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import { respondingBrokers } from '../../../src/broker/recovery/roll-call.ts'
 import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
+import { callingAs } from '../../support/http-cluster.ts'
 import {
   PeerUnreachable,
   type Hello,
@@ -69,6 +70,6 @@ for (const [what, answer] of [
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
     const ask = (address: PeerAddress) =>
-      askHello(address, { self: brokerId(1), secrets: fixedSecrets(), timeoutMs: 200 })
+      askHello(address, { ...callingAs(1, fixedSecrets()), timeoutMs: 200 })
     await assert.rejects(respondingBrokers([at(port)], 'c', ask, noPause), { code: 'would-lose-quorum' })
   })

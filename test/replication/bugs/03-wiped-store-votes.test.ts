@@ -101,6 +101,8 @@ test('bug 3: a wiped broker catches up, and votes only in a configuration that n
   cluster.wipe(wiped)
   await cluster.finish(cluster.append(leader, topic, 'b'), { withinMs: 15_000 })
   await cluster.kill(other)
+  // Until two connections are refused, the leader would still propose a write.
+  await cluster.pass(500)
   const fresh = await cluster.open(wiped)
   const { storeId } = fresh.store.identity
   const group = topic.partitions[0]!.group

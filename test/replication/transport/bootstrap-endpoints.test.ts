@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer, request as httpRequest, type IncomingMessage } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
@@ -13,12 +11,12 @@ import {
   HELLO_PATH,
   sendBootstrap,
 } from '../../../src/replication/transport/bootstrap-endpoints.ts'
+import { HEADER, PROTOCOL_VERSIONS } from '../../../src/replication/transport/http-messages.ts'
 import {
+  agreeOnVersion,
   freshNonce,
-  HEADER,
   prove,
   LANE_PATH,
-  PROTOCOL_VERSION,
 } from '../../../src/replication/transport/lanes/lane-handshake.ts'
 import {
   PeerUnreachable,
@@ -26,12 +24,12 @@ import {
   type Hello,
 } from '../../../src/replication/transport/transport.ts'
 import { brokerId } from '../../../src/base/ids.ts'
-import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
+import { callingAs, startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
 
 const STORE = 'ab'.repeat(16)
 const HELLO: Hello = { brokerId: brokerId(1), storeId: STORE, clusterId: '', empty: true }
 const BOOTSTRAP: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
-const ASKER = { self: brokerId(2), secrets: fixedSecrets(TEST_SECRET), timeoutMs: 2_000 }
+const ASKER = callingAs(2, fixedSecrets(TEST_SECRET))
 
 async function post(port: number, path: string, headers: Record<string, string>, body = '') {
   const request = httpRequest({ host: '127.0.0.1', port, path, method: 'POST', headers, agent: false })
@@ -93,7 +91,7 @@ test('a bootstrap request cannot be replayed or sent without a challenge', async
   const { port } = one.transport
   const nonce = freshNonce()
   const hello = await post(port, HELLO_PATH, {
-    [HEADER.VERSION]: String(PROTOCOL_VERSION),
+    [HEADER.VERSION]: String(PROTOCOL_VERSIONS.min),
     [HEADER.FROM]: '2',
     [HEADER.NONCE]: nonce,
     [HEADER.PROOF]: prove(TEST_SECRET, 'hello', [2, nonce]),
@@ -103,7 +101,7 @@ test('a bootstrap request cannot be replayed or sent without a challenge', async
       port,
       FORM_PATH,
       {
-        [HEADER.VERSION]: String(PROTOCOL_VERSION),
+        [HEADER.VERSION]: String(PROTOCOL_VERSIONS.min),
         [HEADER.FROM]: '2',
         [HEADER.NONCE]: nonce,
         [HEADER.CHALLENGE]: challenge,
@@ -127,23 +125,28 @@ test('a malformed bootstrap request is rejected with an explanation', async (t) 
   assert.deepEqual(one.handlers.bootstraps, [])
 })
 
-test('a request from an older broker is rejected for its version, not for its secret', async (t) => {
+test('a broker without a common version is rejected for that, not for its secret', async (t) => {
   const { transport } = await startBroker(t, 1)
-  for (const [path, headers] of [
-    [HELLO_PATH, {}],
-    [FORM_PATH, {}],
-    [`${LANE_PATH}?lane=ctl`, { [HEADER.VERSION]: '3' }],
-  ] as const) {
-    const { status, body } = await post(transport.port, path, headers)
+  for (const path of [HELLO_PATH, FORM_PATH, `${LANE_PATH}?lane=ctl`]) {
+    const { status, body } = await post(transport.port, path, { [HEADER.VERSION]: '3' })
     assert.equal(status, 400)
-    assert.match(body, /incompatible with version 3.*: run the same Synod release on all brokers/)
+    assert.match(body, /versions 4 to \d+ are incompatible with versions 3 to 3: upgrade/)
   }
 })
 
-test('a 401 from an older broker is reported as a version mismatch', async (t) => {
-  const older = createServer((_request, response) => response.writeHead(401).end()).listen(0, '127.0.0.1')
-  t.after(() => older.close())
-  await once(older, 'listening')
-  const { port } = older.address() as AddressInfo
-  await assert.rejects(askHello({ host: '127.0.0.1', port }, ASKER), /incompatible with version 3 or older/)
+test('two brokers agree on the highest version that both speak', () => {
+  const { min, max } = PROTOCOL_VERSIONS
+  const agree = (from: unknown, to: unknown) =>
+    agreeOnVersion({ [HEADER.VERSION]: String(from), [HEADER.VERSION_MAX]: String(to) })
+  assert.deepEqual([agree(1, min), agree(min, max), agree(max, max + 3)], [min, max, max])
+  assert.equal(agreeOnVersion({ [HEADER.VERSION]: String(min) }), min)
+  for (const [from, to] of [
+    [1, min - 1],
+    [max + 1, max + 2],
+    [max, min],
+    ['x', max],
+    [min, 'x'],
+    [min, min + 0.5],
+  ])
+    assert.throws(() => agree(from, to), { status: 400 })
 })

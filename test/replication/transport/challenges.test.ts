@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Challenges } from '../../../src/replication/transport/challenges.ts'
+import { Challenges } from '../../../src/replication/transport/bootstrap-endpoints.ts'
 import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../../../src/replication/transport/limits.ts'
 
 test('a challenge is valid once, until it expires', () => {

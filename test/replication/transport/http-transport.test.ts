@@ -2,12 +2,13 @@ import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
-import { KeyRing } from '../../../src/replication/transport/key-ring.ts'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import type { Message } from '../../../src/consensus/paxos/messages.ts'
-import { flushTag } from '../../../src/replication/transport/lanes/flush.ts'
 import { HttpTransport } from '../../../src/replication/transport/http-transport.ts'
-import { LaneSession } from '../../../src/replication/transport/lanes/lane-session.ts'
+import { encodeMessageFrame } from '../../../src/replication/transport/codec/frames.ts'
+import { HEADER } from '../../../src/replication/transport/http-messages.ts'
+import { TcpSockets } from '../../../src/replication/transport/tcp-sockets.ts'
+import { SYSTEM_CLOCK } from '../../../src/base/time/clock.ts'
 import { QUEUE_BYTES_MAX } from '../../../src/replication/transport/limits.ts'
 import { brokerId, groupId, slot } from '../../../src/base/ids.ts'
 import {
@@ -18,7 +19,13 @@ import {
   MESSAGE_KINDS,
 } from '../../consensus/paxos/arbitrary-messages.ts'
 import { eventually } from '../../support/eventually.ts'
-import { introduce, peersAt, startBroker, TEST_SECRET, type TestBroker } from '../../support/http-cluster.ts'
+import {
+  introduce,
+  peersAt,
+  sendOnRawLane,
+  startBroker,
+  type TestBroker,
+} from '../../support/http-cluster.ts'
 import { SAMPLE_BALLOT, sampleAccept, sampleHeartbeat } from '../../consensus/paxos/sample-messages.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
 
@@ -304,6 +311,15 @@ test('a lane on which a bit was flipped is closed, and nothing of that flush is 
   await linked(one, two)
 })
 
+test('a broker that speaks only the lowest version is served in that version', async (t) => {
+  const two = await startBroker(t, 2)
+  const response = await sendOnRawLane(t, two, 'ctl', Buffer.concat(encodeMessageFrame(GROUP, NACK).chunks))
+  assert.equal(response.headers[HEADER.VERSION], '4')
+  await eventually(() =>
+    assert.deepEqual(two.handlers.messages, [{ from: ONE, group: GROUP, message: NACK }]),
+  )
+})
+
 test('a malformed frame closes only the lane of its sender', async (t) => {
   const two = await startBroker(t, 2)
   let count = 0
@@ -312,27 +328,8 @@ test('a malformed frame closes only the lane of its sender', async (t) => {
       const frames = Buffer.from(bytes)
       const before = two.transport.counters()
       count++
-      await new Promise<void>((resolve) => {
-        const session = new LaneSession({
-          lane: count % 4 === 0 ? 'fwd' : 'ctl',
-          self: ONE,
-          peer: TWO,
-          address: { host: '127.0.0.1', port: two.transport.port },
-          bootId: 'boot',
-          clusterId: 'cluster-a',
-          keys: new KeyRing(fixedSecrets(TEST_SECRET)),
-          onOpen: ({ sink }, { forward }) => {
-            for (const [sequence, flush] of [Buffer.alloc(0), frames].entries()) {
-              const header = Buffer.alloc(4)
-              header.writeUInt32BE(flush.length)
-              sink.write(Buffer.concat([header, flush, flushTag(forward.signing, sequence, [flush])]))
-            }
-          },
-          onFlush: () => undefined,
-          onEnd: () => resolve(),
-        })
-        t.after(() => session.close({ kind: 'closed', detail: 'The test is over.' }))
-      })
+      const response = await sendOnRawLane(t, two, count % 4 === 0 ? 'fwd' : 'ctl', frames)
+      await new Promise((resolve) => response.resume().on('close', resolve))
       const { malformedFrames, authenticationFailures } = two.transport.counters()
       assert.equal(malformedFrames, before.malformedFrames + 1)
       assert.equal(authenticationFailures, 0)
@@ -431,7 +428,9 @@ test('brokers on loopback may go without a secret, others and short secrets are 
     clusterId: () => '',
     secrets: fixedSecrets(),
     bind: { host: '0.0.0.0', port: 0 },
-    log: { info: () => undefined, warn: () => undefined },
+    clock: SYSTEM_CLOCK,
+    sockets: new TcpSockets(),
+    logger: { warn: () => undefined },
   }
   assert.throws(() => new HttpTransport(options), /needs a cluster secret/)
   assert.throws(

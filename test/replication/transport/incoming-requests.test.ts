@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { KeyRing } from '../../../src/replication/transport/key-ring.ts'
-import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import { SynodError } from '../../../src/base/errors.ts'
-import { LaneSession } from '../../../src/replication/transport/lanes/lane-session.ts'
 import { IncomingRequests } from '../../../src/replication/transport/incoming-requests.ts'
-import { flushTag } from '../../../src/replication/transport/lanes/flush.ts'
 import {
   encodeFrame,
   FRAME,
@@ -14,12 +10,9 @@ import {
   type ReceivedFrame,
 } from '../../../src/replication/transport/codec/frames.ts'
 import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../../src/replication/transport/limits.ts'
-import { QuietLog } from '../../../src/replication/transport/quiet-log.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
-
-const SILENT = new QuietLog({ info: () => undefined, warn: () => undefined })
+import { LONE_CONTEXT, sendOnRawLane, startBroker } from '../../support/http-cluster.ts'
 
 function requestFrame(id: number, deadlineMs = 60_000): EncodedFrame {
   return encodeFrame(1, FRAME.REQUEST, { id, deadlineMs, kind: 'wait', body: Buffer.from('x') })
@@ -36,7 +29,7 @@ test('a peer may have 10,000 requests running; one more is answered overloaded, 
   let running = 0
   const requests = new IncomingRequests({
     from: brokerId(2),
-    log: SILENT,
+    context: LONE_CONTEXT,
     hasRoomFor: () => true,
     reply: (frame) => replies.push(received(frame)),
     onRequest: () => {
@@ -61,7 +54,7 @@ test('a deadline beyond what a timer can hold does not end the request at once',
   let signal: AbortSignal | undefined
   const requests = new IncomingRequests({
     from: brokerId(2),
-    log: SILENT,
+    context: LONE_CONTEXT,
     hasRoomFor: () => true,
     reply: () => undefined,
     onRequest: (_from, _request, options) => {
@@ -79,7 +72,7 @@ test('a deadline beyond what a timer can hold does not end the request at once',
 test('a request id that runs already is rejected', () => {
   const requests = new IncomingRequests({
     from: brokerId(2),
-    log: SILENT,
+    context: LONE_CONTEXT,
     hasRoomFor: () => true,
     reply: () => undefined,
     onRequest: () => new Promise(() => undefined),
@@ -99,28 +92,8 @@ test('the lane closes when small responses overflow the queue of a peer that doe
     signal.addEventListener('abort', () => aborted++)
     return served++ === 0 ? new Promise(() => undefined) : Promise.reject(refusal)
   }
-  const session = new LaneSession({
-    lane: 'fwd',
-    self: brokerId(1),
-    peer: brokerId(2),
-    address: { host: '127.0.0.1', port: two.transport.port },
-    bootId: 'boot',
-    clusterId: 'cluster-a',
-    keys: new KeyRing(fixedSecrets(TEST_SECRET)),
-    onOpen: ({ sink }, { forward }) => {
-      sink.socket?.pause()
-      const requests = Array.from({ length: count }, (_, id) => Buffer.concat(requestFrame(id).chunks))
-      for (const [sequence, flush] of [Buffer.alloc(0), Buffer.concat(requests)].entries()) {
-        const header = Buffer.alloc(4)
-        header.writeUInt32BE(flush.length)
-        sink.write(Buffer.concat([header, flush, flushTag(forward.signing, sequence, [flush])]))
-      }
-    },
-    onFlush: () => undefined,
-    onEnd: () => undefined,
-  })
+  const requests = Array.from({ length: count }, (_, id) => Buffer.concat(requestFrame(id).chunks))
+  await sendOnRawLane(t, two, 'fwd', Buffer.concat(requests))
   await eventually(() => assert.equal(two.transport.counters().lanesLost, 1))
   await eventually(() => assert.ok(aborted >= 1))
-  session.close({ kind: 'closed', detail: 'The test is over.' })
-  await session.gone
 })

@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test'
 import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { introduce, startBroker, type TestBroker } from '../../support/http-cluster.ts'
+import { callingAs, introduce, startBroker, type TestBroker } from '../../support/http-cluster.ts'
 
 const [OLD, NEW] = [randomBytes(32), randomBytes(32)]
 
@@ -29,7 +29,7 @@ test('lanes and bootstrap calls follow a rotation, and no lane reconnects', asyn
     for (const broker of [one, two]) {
       broker.secrets.list = list
       await Promise.all([echo(one, two), echo(two, one)])
-      await askHello(address, { self: one.id, secrets: one.secrets, timeoutMs: 5_000 })
+      await askHello(address, callingAs(one.id, one.secrets))
     }
   }
   for (const { transport } of [one, two]) assert.equal(transport.counters().lanesLost, 0)

@@ -4,7 +4,7 @@ import { QUIET_TOPICS_MAX, QuietLog } from '../../../src/replication/transport/q
 
 function quietLog(): { readonly log: QuietLog; readonly said: string[] } {
   const said: string[] = []
-  return { said, log: new QuietLog({ info: () => undefined, warn: (message) => said.push(message) }) }
+  return { said, log: new QuietLog({ warn: (_facts, message) => said.push(message) }) }
 }
 
 test('a topic is logged once, and again after it has ended', () => {

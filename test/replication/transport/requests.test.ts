@@ -6,7 +6,7 @@ import { PendingRequests } from '../../../src/replication/transport/pending-requ
 import { PeerLost, PeerUnreachable, type PeerRequest } from '../../../src/replication/transport/transport.ts'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { eventually, within } from '../../support/eventually.ts'
-import { introduce, peersAt, startBroker, type TestBroker } from '../../support/http-cluster.ts'
+import { LONE_CONTEXT, introduce, peersAt, startBroker, type TestBroker } from '../../support/http-cluster.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
 
 const TWO = brokerId(2)
@@ -214,12 +214,15 @@ test('stopping rejects what waits', async (t) => {
 })
 
 test('at most 10,000 requests to a peer wait for their response; one more is overloaded', async () => {
-  const pending = new PendingRequests({
-    state: 'open',
-    hasRoomFor: () => true,
-    offer: (frame) => ({ frame }),
-    withdraw: () => undefined,
-  })
+  const pending = new PendingRequests(
+    {
+      state: 'open',
+      hasRoomFor: () => true,
+      offer: (frame) => ({ frame }),
+      withdraw: () => undefined,
+    },
+    LONE_CONTEXT,
+  )
   const waiting = Array.from({ length: OUTSTANDING_REQUESTS_MAX }, () =>
     pending.send(ECHO, { timeoutMs: 60_000 }),
   )
@@ -236,11 +239,14 @@ test('at most 10,000 requests to a peer wait for their response; one more is ove
 })
 
 test('a full queue of requests is overloaded', async () => {
-  const pending = new PendingRequests({
-    state: 'open',
-    hasRoomFor: () => false,
-    offer: (frame) => ({ frame }),
-    withdraw: () => undefined,
-  })
+  const pending = new PendingRequests(
+    {
+      state: 'open',
+      hasRoomFor: () => false,
+      offer: (frame) => ({ frame }),
+      withdraw: () => undefined,
+    },
+    LONE_CONTEXT,
+  )
   await assert.rejects(pending.send(ECHO, { timeoutMs: 1_000 }), SynodError)
 })

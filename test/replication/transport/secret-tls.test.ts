@@ -9,7 +9,13 @@ import { dialWithSecret, listenWithSecret } from '../../../src/base/listener/sec
 import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
 import { groupId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { introduce, startBroker, TEST_SECRET, type TestBroker } from '../../support/http-cluster.ts'
+import {
+  callingAs,
+  introduce,
+  startBroker,
+  TEST_SECRET,
+  type TestBroker,
+} from '../../support/http-cluster.ts'
 import { tcpProxy } from '../../support/tcp-proxy.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
@@ -38,7 +44,7 @@ async function encryptingBroker(t: TestContext, id: number, kinds: readonly Kind
   const hello = ({ transport: { port } }: TestBroker, options: ConnectionOptions = {}) =>
     askHello(
       { host: '127.0.0.1', port },
-      { self: broker.id, secrets, tls: () => ({ ...dialOptions, ...options }), timeoutMs: 30_000 },
+      callingAs(broker.id, secrets, () => ({ ...dialOptions, ...options })),
     )
   return { ...broker, secrets, dialOptions, hello }
 }

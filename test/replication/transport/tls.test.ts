@@ -6,7 +6,13 @@ import { askHello } from '../../../src/replication/transport/bootstrap-endpoints
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { introduce, startBroker, TEST_SECRET, type TestBroker } from '../../support/http-cluster.ts'
+import {
+  callingAs,
+  introduce,
+  startBroker,
+  TEST_SECRET,
+  type TestBroker,
+} from '../../support/http-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { LOCALHOST, TestCertificates } from '../../support/tls/certificates.ts'
 
@@ -65,7 +71,7 @@ for (const [name, setup, reason] of UNTRUSTED) {
   test(`a broker sends nothing to a peer with a certificate ${name}, and says why`, async (t) => {
     const [one, two] = [await tlsBroker(t, 1), await tlsBroker(t, 2, setup)]
     const address = { host: '127.0.0.1', port: two.transport.port }
-    const options = { self: one.id, secrets: fixedSecrets(TEST_SECRET), tls: one.dialTls, timeoutMs: 10_000 }
+    const options = callingAs(one.id, fixedSecrets(TEST_SECRET), one.dialTls)
     await assert.rejects(askHello(address, options), reason)
     one.transport.setPeers(new Map([[two.id, address]]))
     await warns(one, reason)

@@ -1,13 +1,13 @@
 import type { BrokerId } from '../../../src/base/ids.ts'
+import type { Switchboard } from '../../support/memory-sockets.ts'
 import type { SimulationContext } from '../harness/context.ts'
 import type { SimulatedBroker } from './broker/broker.ts'
-import type { Lanes } from './broker/lanes.ts'
 import type { BrokersMutant } from './mutants/mutant.ts'
 import type { BrokersSwarm } from './swarm.ts'
 
 /** The state that all parts of a run share. */
 export interface BrokersContext extends SimulationContext {
-  readonly lanes: Lanes
+  readonly board: Switchboard
   readonly swarm: BrokersSwarm
   readonly mutant: BrokersMutant
   readonly brokers: ReadonlyMap<BrokerId, SimulatedBroker>

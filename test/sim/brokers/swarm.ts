@@ -47,8 +47,10 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly produceTimeoutMs: number
   readonly appendQueueBytesMax: number
   readonly batchCacheBytes: number
-  /** Whether messages go through the real codecs. Passing objects directly is faster. */
-  readonly isEncoded: boolean
+  /** What a lane may have on its way. Its queue holds a few times as much. Infinity keeps the real limits. */
+  readonly tightLaneBytes: number
+  /** Concurrent requests per peer during the fault phase. */
+  readonly requestsMax: number
 
   readonly producerCount: number
   readonly produceEveryMs: number
@@ -186,7 +188,8 @@ function drawSettings(random: Random) {
     produceTimeoutMs: random.pick([600, 2_000, 8_000]),
     appendQueueBytesMax: random.pick([1_500, 1024 * 1024]),
     batchCacheBytes: random.pick([0, 8_000, 4 * 1024 * 1024]),
-    isEncoded: random.chance(0.3),
+    tightLaneBytes: random.pick([500, Infinity, Infinity, Infinity]),
+    requestsMax: random.fork('requests').pick([2, Infinity, Infinity, Infinity]),
   }
 }
 

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { brokerId, CONTROLLER_GROUP, storeId, type BrokerId } from '../../../src/base/ids.ts'
 import { EventQueue } from '../../support/event-queue.ts'
+import { Switchboard } from '../../support/memory-sockets.ts'
 import { Random } from '../../support/random.ts'
 import { beginFaults } from '../harness/faults.ts'
 import { Judge } from '../harness/judge.ts'
@@ -9,7 +10,6 @@ import { Network } from '../harness/network.ts'
 import { Runner, PROGRESS_MAX_MS, type RunOptions } from '../harness/runner.ts'
 import { Trace } from '../harness/trace.ts'
 import { SimulatedBroker } from './broker/broker.ts'
-import { Lanes } from './broker/lanes.ts'
 import { Clients } from './clients/clients.ts'
 import { Probes } from './clients/probes.ts'
 import type { BrokersContext } from './context.ts'
@@ -61,7 +61,7 @@ class World implements BrokersContext {
   readonly brokers = new Map<BrokerId, SimulatedBroker>()
   readonly absent = new Set<BrokerId>()
   readonly network: Network
-  readonly lanes: Lanes
+  readonly board: Switchboard
   readonly trace: Trace
   readonly judge: Judge
   readonly swarm: BrokersSwarm
@@ -91,7 +91,12 @@ class World implements BrokersContext {
     this.trace = new Trace(this.queue, isTraced)
     this.judge = new Judge(mutant.ignored)
     this.network = new Network(this.queue, this.#random.fork('network'), this.swarm)
-    this.lanes = new Lanes(this.network, this.#random.fork('lanes'))
+    this.board = new Switchboard({
+      carry: (from, to, arrive) => this.network.carry(from, to, arrive),
+      isCut: (from, to) => this.network.isCut(from, to),
+      windowBytes: this.swarm.tightLaneBytes,
+    })
+    this.network.onReconnect = () => this.board.retransmit()
     for (const id of ids) {
       const self = { broker: id, store: storeId(String(id).padStart(32, '0')) }
       this.brokers.set(id, new SimulatedBroker(self, this, this.#random.fork(`broker ${id}`)))

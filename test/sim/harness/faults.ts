@@ -11,8 +11,8 @@ interface Target {
   start(): void
   crash(): void
   pause(durationMs: number): void
-  /** Reports that the peer's port refuses connections. */
-  refusedBy(peer: BrokerId): void
+  /** Reports that the peer's port refuses connections. A broker with real lanes finds that out itself. */
+  refusedBy?(peer: BrokerId): void
 }
 
 interface FaultContext<Broker> extends SimulationContext {
@@ -78,7 +78,7 @@ function refuse({ context, random }: FaultTools, broker: Target): void {
   for (const peer of context.brokers.values()) {
     if (peer === broker || context.network.isCut(peer.id, broker.id) || random.chance(0.3)) continue
     context.queue.after(random.between(50, 200), () => {
-      if (!broker.isOn) peer.refusedBy(broker.id)
+      if (!broker.isOn) peer.refusedBy?.(broker.id)
     })
   }
 }

@@ -17,6 +17,8 @@ const HELD_MAX = 200
  * the time when it would arrive.
  */
 export class Network {
+  /** Called when the partitions have ended. */
+  onReconnect = (): void => {}
   private readonly cutLinks = new Set<number>()
   private readonly clogUntilMs = new Map<number, number>()
   private readonly lastArrivalMs = new Map<number, number>()
@@ -40,10 +42,9 @@ export class Network {
     if (!this.isHealed && random.chance(this.swarm.duplicateRate)) this.travel(link, deliver)
   }
 
-  /** Like `send`, but for data on a connection: it is never duplicated, and is lost less often. */
-  sendOnce(from: number, to: number, deliver: () => void): void {
-    if (this.isHealed || !this.random.chance(this.swarm.lossRate / 4))
-      this.travel(from * STRIDE + to, deliver)
+  /** Only delays a packet of a connection. Its sender deals with cuts, and no packet is lost or duplicated. */
+  carry(from: number, to: number, arrive: () => void): void {
+    this.queue.after(this.delayOf(from * STRIDE + to), arrive)
   }
 
   isCut(from: number, to: number): boolean {
@@ -60,6 +61,7 @@ export class Network {
     const held = this.held
     this.held = []
     for (const { link, deliver } of held) this.travel(link, deliver)
+    this.onReconnect()
   }
 
   clog(from: number, to: number, durationMs: number): void {
@@ -73,10 +75,9 @@ export class Network {
     this.reconnect()
   }
 
-  private travel(link: number, deliver: () => void): void {
-    const { random } = this
+  private delayOf(link: number): number {
     const { nowMs } = this.queue
-    const delayMs = random.exponential(
+    const delayMs = this.random.exponential(
       this.isHealed ? Math.min(5, this.swarm.delayMeanMs) : this.swarm.delayMeanMs,
     )
     let arrivalMs = Math.max(nowMs + delayMs, this.clogUntilMs.get(link) ?? 0)
@@ -84,9 +85,13 @@ export class Network {
       arrivalMs = Math.max(arrivalMs, this.lastArrivalMs.get(link) ?? 0)
       this.lastArrivalMs.set(link, arrivalMs)
     }
-    this.queue.after(arrivalMs - nowMs, () => {
+    return arrivalMs - nowMs
+  }
+
+  private travel(link: number, deliver: () => void): void {
+    this.queue.after(this.delayOf(link), () => {
       if (!this.cutLinks.has(link)) deliver()
-      else if (this.held.length < HELD_MAX && random.chance(this.swarm.heldRate))
+      else if (this.held.length < HELD_MAX && this.random.chance(this.swarm.heldRate))
         this.held.push({ link, deliver })
     })
   }

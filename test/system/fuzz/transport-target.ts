@@ -103,6 +103,7 @@ export const flushTarget: FuzzTarget = {
         const stream = source.mutate(Buffer.concat(sent.map((bytes, place) => sealed(place, bytes))))
         const received: Buffer[] = []
         const reader = new FlushReader({
+          tagOf: flushTag,
           keys: new KeyRing(fixedSecrets(KEY)),
           bytesMax: FLUSH_BYTES_MAX,
           onFlush: (flush) => received.push(Buffer.from(flush)),

@@ -1,10 +1,11 @@
 import { createCipheriv, timingSafeEqual } from 'node:crypto'
-import type { OutgoingMessage } from 'node:http'
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { invariant } from '../../../base/invariant.ts'
+import type { Clock, Timer } from '../../../base/time/clock.ts'
 import type { LaneCounters } from '../counters.ts'
 import type { KeyRing } from '../key-ring.ts'
-import { FLUSH_BYTES, IN_FLIGHT_BYTES_MAX, STALL_MS_MAX } from '../limits.ts'
+import { FLUSH_BYTES, WRITE_TIMEOUT_MS } from '../limits.ts'
+import type { HttpConnection } from '../sockets.ts'
 import type { LaneQueue } from './lane-queue.ts'
 
 /** A flush failed authentication: it was forged, corrupted, replayed or reordered. */
@@ -32,9 +33,23 @@ export function flushTag(key: Buffer, sequence: number, parts: readonly Buffer[]
   return gmac.getAuthTag()
 }
 
+export interface FlushTuning {
+  readonly tagOf: typeof flushTag
+  readonly inFlightBytesMax: number
+}
+
+export interface FlushReaderOptions {
+  readonly keys: KeyRing
+  readonly tagOf: typeof flushTag
+  /** Checked against the announced length before the flush is buffered. */
+  readonly bytesMax: number
+  readonly onFlush: (flush: Buffer) => void
+}
+
 /** Reassembles flushes from socket chunks, and delivers each one only after verifying its tag. */
 export class FlushReader {
   readonly #keys: KeyRing
+  readonly #tagOf: typeof flushTag
   readonly #onFlush: (flush: Buffer) => void
   #bytesMax: number
   #sequence = 0
@@ -44,8 +59,8 @@ export class FlushReader {
   #available = 0
   #isClosed = false
 
-  /** `bytesMax` is checked against the announced length before the flush is buffered. */
-  constructor(options: { keys: KeyRing; bytesMax: number; onFlush: (flush: Buffer) => void }) {
+  constructor(options: FlushReaderOptions) {
+    this.#tagOf = options.tagOf
     this.#keys = options.keys
     this.#bytesMax = options.bytesMax
     this.#onFlush = options.onFlush
@@ -71,7 +86,7 @@ export class FlushReader {
       const frames = whole.subarray(LENGTH_BYTES, LENGTH_BYTES + length)
       const tag = whole.subarray(LENGTH_BYTES + length)
       const sequence = this.#sequence++
-      if (!this.#keys.accepted.some((key) => timingSafeEqual(tag, flushTag(key, sequence, [frames])))) {
+      if (!this.#keys.accepted.some((key) => timingSafeEqual(tag, this.#tagOf(key, sequence, [frames])))) {
         throw new ForgedFlushError('A flush has an invalid authentication tag.')
       }
       this.#onFlush(frames)
@@ -138,61 +153,59 @@ export class FlushReader {
 /** Flushes up to this size are joined into one buffer: one write is cheaper than many small ones. */
 const JOIN_BYTES_MAX = 64 * 1024
 
+export interface FlushWriterOptions {
+  readonly connection: HttpConnection
+  readonly keys: KeyRing
+  readonly queue: LaneQueue
+  readonly clock: Clock
+  readonly tuning: FlushTuning
+  readonly counters: LaneCounters
+  /** The socket has accepted no data for too long. The callback must close the lane. */
+  readonly onStalled: () => void
+}
+
 /**
  * Drains a lane's queue into an HTTP body, with one flush per event loop iteration. Under socket backpressure it waits,
  * and the queue fills up to its limit.
  */
 export class FlushWriter {
-  readonly #sink: OutgoingMessage
-  readonly #keys: KeyRing
+  readonly #options: FlushWriterOptions
   readonly #queue: LaneQueue
-  readonly #counters: LaneCounters
-  readonly #onStalled: () => void
   #sequence = 0
   #inFlightBytes = 0
   #isScheduled = false
   #isClosed = false
-  #stallTimer: NodeJS.Timeout | undefined
+  #stallTimer: Timer | undefined
 
-  constructor(options: {
-    sink: OutgoingMessage
-    keys: KeyRing
-    queue: LaneQueue
-    counters: LaneCounters
-    /** The socket has accepted no data for too long. The callback must close the lane. */
-    onStalled: () => void
-  }) {
-    this.#sink = options.sink
-    this.#keys = options.keys
+  constructor(options: FlushWriterOptions) {
+    this.#options = options
     this.#queue = options.queue
-    this.#counters = options.counters
-    this.#onStalled = options.onStalled
+  }
+
+  get #mayWrite(): boolean {
+    return !this.#isClosed && this.#inFlightBytes < this.#options.tuning.inFlightBytesMax
   }
 
   /** Call it after queueing a frame. */
   wake(): void {
-    if (this.#isScheduled || this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
+    if (this.#isScheduled || !this.#mayWrite) return
     this.#isScheduled = true
-    setImmediate(() => {
-      this.#isScheduled = false
-      if (this.#isClosed || this.#queue.isEmpty) return
-      this.#flush()
-      if (!this.#queue.isEmpty) this.wake()
-    })
+    this.#options.clock.soon(this.#flush)
   }
 
   /** Sends an empty flush, as proof of the key or as a keepalive. Skipped under backpressure. */
   writeEmpty(): void {
-    if (this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
-    this.#write([], 0)
+    if (this.#mayWrite) this.#write([], 0)
   }
 
   close(): void {
     this.#isClosed = true
-    clearTimeout(this.#stallTimer)
+    this.#stallTimer?.cancel()
   }
 
-  #flush(): void {
+  readonly #flush = (): void => {
+    this.#isScheduled = false
+    if (this.#isClosed || this.#queue.isEmpty) return
     const chunks: Buffer[] = []
     let byteLength = 0
     while (byteLength < FLUSH_BYTES && !this.#queue.isEmpty) {
@@ -200,44 +213,39 @@ export class FlushWriter {
       invariant(frame !== undefined, 'A queue that is not empty has a next frame.')
       for (const chunk of frame.chunks) chunks.push(chunk)
       byteLength += frame.byteLength
-      this.#counters.framesOut++
+      this.#options.counters.framesOut++
     }
     this.#write(chunks, byteLength)
+    if (!this.#queue.isEmpty) this.wake()
   }
 
   #write(chunks: readonly Buffer[], byteLength: number): void {
-    const header = Buffer.allocUnsafe(4)
+    const { connection, keys, tuning, counters } = this.#options
+    const header = Buffer.allocUnsafe(LENGTH_BYTES)
     header.writeUInt32BE(byteLength, 0)
-    const total = header.length + byteLength + TAG_BYTES
+    const total = LENGTH_BYTES + byteLength + TAG_BYTES
     this.#inFlightBytes += total
-    this.#counters.bytesOut += total
-    this.#watchStall(total)
-    const onTaken = (): void => this.#taken(total)
-    if (total <= JOIN_BYTES_MAX) {
-      const frames = Buffer.concat(chunks, byteLength)
-      const tag = flushTag(this.#keys.signing, this.#sequence++, [frames])
-      this.#sink.write(Buffer.concat([header, frames, tag], total), onTaken)
-      return
-    }
-    const tag = flushTag(this.#keys.signing, this.#sequence++, chunks)
-    this.#sink.cork()
-    for (const part of joinSmall([header, ...chunks])) this.#sink.write(part)
-    this.#sink.write(tag, onTaken)
-    this.#sink.uncork()
+    counters.bytesOut += total
+    const isSmall = total <= JOIN_BYTES_MAX
+    const frames = isSmall && chunks.length > 1 ? [Buffer.concat(chunks, byteLength)] : chunks
+    const parts = [header, ...frames, tuning.tagOf(keys.signing, this.#sequence++, frames)]
+    connection.write(isSmall ? [Buffer.concat(parts, total)] : joinSmall(parts), () => this.#taken(total))
+    this.#watchStall()
   }
 
   #taken(byteLength: number): void {
     this.#inFlightBytes -= byteLength
     invariant(this.#inFlightBytes >= 0, 'Each write completes only once.')
-    clearTimeout(this.#stallTimer)
+    this.#stallTimer?.cancel()
     this.#stallTimer = undefined
-    if (this.#isClosed) return
-    if (this.#inFlightBytes > 0) this.#watchStall(this.#inFlightBytes)
+    this.#watchStall()
     if (!this.#queue.isEmpty) this.wake()
   }
 
-  #watchStall(byteLength: number): void {
-    this.#stallTimer ??= setTimeout(this.#onStalled, STALL_MS_MAX + byteLength / 100)
+  #watchStall(): void {
+    if (this.#isClosed || this.#inFlightBytes === 0) return
+    const { clock, onStalled } = this.#options
+    this.#stallTimer ??= clock.later(onStalled, WRITE_TIMEOUT_MS + this.#inFlightBytes / 100)
   }
 }
 

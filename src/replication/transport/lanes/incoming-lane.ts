@@ -1,6 +1,6 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import type { BrokerId } from '../../../base/ids.ts'
+import type { Timer } from '../../../base/time/clock.ts'
 import { decodePayload, FRAME, framesOf, type EncodedFrame, type ReceivedFrame } from '../codec/frames.ts'
 import { damagedEntryOf, formatOfType } from '../codec/message-codec.ts'
 import { IncomingRequests } from '../incoming-requests.ts'
@@ -12,21 +12,19 @@ import {
   SMALL_RESPONSES_RESERVED_BYTES,
   type LaneName,
 } from '../limits.ts'
-import type { QuietLog } from '../quiet-log.ts'
+import type { IncomingConnection } from '../sockets.ts'
 import type { TransportHandlers } from '../transport.ts'
 import { FlushReader, ForgedFlushError, FlushWriter } from './flush.ts'
+import type { LaneContext } from './lane-context.ts'
 import type { SessionKeys, Opening } from './lane-handshake.ts'
 import { LaneQueue } from './lane-queue.ts'
-import type { LaneContext } from './outgoing-lane.ts'
 
 export interface IncomingLaneOptions {
   readonly opening: Opening
   readonly context: LaneContext
   readonly keys: SessionKeys
-  readonly request: IncomingMessage
-  readonly response: ServerResponse
+  readonly connection: IncomingConnection
   readonly handlers: TransportHandlers
-  readonly log: QuietLog
   /** Called when the peer's first flush has proven that it holds the session key. */
   onProven(lane: IncomingLane): void
   /** Called for each verified flush. */
@@ -45,40 +43,39 @@ export class IncomingLane {
   readonly #queue: LaneQueue
   readonly #writer: FlushWriter
   readonly #requests: IncomingRequests | undefined
-  readonly #proofTimer: NodeJS.Timeout
+  readonly #proofTimer: Timer
   #isProven = false
   #hasEnded = false
-  #keepaliveAtMs = 0
+  #keepaliveAtMs = -Infinity
 
   constructor(options: IncomingLaneOptions) {
     this.lane = options.opening.lane
     this.from = options.opening.from
     this.bootId = options.opening.bootId
     this.#options = options
-    const { request, response } = options
+    const { connection } = options
     const { lane } = options.opening
-    const { counters } = options.context
+    const { counters, clock, tuning } = options.context
     // Accept only an empty flush until the peer has proven the key.
     this.#reader = new FlushReader({
       keys: options.keys.forward,
+      tagOf: tuning.tagOf,
       bytesMax: 0,
       onFlush: (flush) => this.#onFlush(flush),
     })
     this.#queue = new LaneQueue(QUEUE_BYTES_MAX[lane], () => counters.lanes[lane].dropped++)
     this.#writer = new FlushWriter({
-      sink: response,
+      connection,
+      clock,
+      tuning,
       keys: options.keys.backward,
       queue: this.#queue,
       counters: counters.lanes[lane],
       onStalled: () => this.close(),
     })
     this.#requests = lane === 'fwd' ? this.#requestsOf(options) : undefined
-    this.#proofTimer = setTimeout(() => this.close(), PROOF_TIMEOUT_MS)
-    request.on('data', (chunk: Buffer) => this.#onData(chunk))
-    request.on('error', () => this.close())
-    response.on('error', () => this.close())
-    response.on('close', () => this.close())
-    request.on('end', () => this.close())
+    this.#proofTimer = clock.later(() => this.close(), PROOF_TIMEOUT_MS)
+    connection.read({ onData: (chunk) => this.#onData(chunk), onEnd: () => this.close() })
   }
 
   /** Stops reading, and queues the last response. */
@@ -90,12 +87,12 @@ export class IncomingLane {
   close(): void {
     if (this.#hasEnded) return
     this.#hasEnded = true
-    clearTimeout(this.#proofTimer)
+    this.#proofTimer.cancel()
     this.#reader.close()
     this.#writer.close()
     this.#queue.clear()
     this.#requests?.close()
-    this.#options.request.socket.destroy()
+    this.#options.connection.destroy()
     this.#options.onEnd(this)
   }
 
@@ -103,7 +100,7 @@ export class IncomingLane {
     return new IncomingRequests({
       from: options.opening.from,
       onRequest: (from, request, more) => options.handlers.onRequest(from, request, more),
-      log: options.log,
+      context: options.context,
       hasRoomFor: (byteLength) => this.#queue.hasRoomFor(byteLength + SMALL_RESPONSES_RESERVED_BYTES),
       reply: (frame) => this.#reply(frame),
     })
@@ -124,11 +121,11 @@ export class IncomingLane {
     if (this.#options.opening.clusterId !== this.#options.context.clusterId()) return this.close()
     if (!this.#isProven) {
       this.#isProven = true
-      clearTimeout(this.#proofTimer)
+      this.#proofTimer.cancel()
       this.#reader.bytesMax = FLUSH_BYTES_MAX
       this.#options.onProven(this)
     }
-    this.heardAtMs = performance.now()
+    this.heardAtMs = this.#options.context.clock.nowMs()
     this.#options.onHeard()
     for (const frame of framesOf(flush)) {
       if (this.#hasEnded) return
@@ -139,7 +136,7 @@ export class IncomingLane {
 
   #onFrame(frame: ReceivedFrame): void {
     if (this.#requests !== undefined) return this.#requests.receive(frame)
-    const { handlers, context, log } = this.#options
+    const { handlers, context } = this.#options
     const { from } = this
     if (frame.type === FRAME.HEARTBEAT.type)
       return handlers.onHeartbeat(from, decodePayload(FRAME.HEARTBEAT, frame))
@@ -151,7 +148,7 @@ export class IncomingLane {
     context.counters.damagedFrames++
     const reason = `The body of slot ${damaged.slot} fails its checksum.`
     const facts = { from, group: frame.group, kind: message.kind, reason }
-    log.warnOnce(`damaged from ${from}`, 'Dropped a damaged entry from a peer.', facts)
+    context.log.warnOnce(`damaged from ${from}`, 'Dropped a damaged entry from a peer.', facts)
   }
 
   /**
@@ -166,24 +163,24 @@ export class IncomingLane {
 
   /** The keepalive is the peer's only evidence that its data still arrives on this lane. */
   #sendKeepalive(): void {
-    const now = performance.now()
+    const now = this.#options.context.clock.nowMs()
     if (now - this.#keepaliveAtMs < KEEPALIVE_MS) return
     this.#keepaliveAtMs = now
     this.#writer.writeEmpty()
   }
 
   #onBadBytes(error: unknown): void {
-    const { context, log } = this.#options
+    const { counters, log } = this.#options.context
     const facts = { from: this.from, lane: this.lane, reason: (error as Error).message }
     if (error instanceof ForgedFlushError) {
-      context.counters.authenticationFailures++
+      counters.authenticationFailures++
       log.warnOnce(
         `forged from ${this.from}`,
         'Closing the connection: data from the peer failed authentication.',
         facts,
       )
     } else if (error instanceof MalformedBytesError) {
-      context.counters.malformedFrames++
+      counters.malformedFrames++
       log.warnOnce(
         `malformed from ${this.from}`,
         'Closing the connection: malformed frame from the peer.',

@@ -1,15 +1,12 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { BrokerId } from '../../../base/ids.ts'
-import { RequestProblem, headerOf, brokerHeader } from '../http-messages.ts'
+import { brokerHeader, HEADER, headerText, RequestProblem } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
-import type { QuietLog } from '../quiet-log.ts'
-import { brokerNames } from '../shared-lookup.ts'
+import type { HttpHeaders, IncomingConnection } from '../sockets.ts'
 import type { TransportHandlers } from '../transport.ts'
 import { IncomingLane } from './incoming-lane.ts'
+import type { LaneContext } from './lane-context.ts'
 import {
   announcedAddress,
-  HEADER,
   acceptanceProof,
   freshNonce,
   isNonce,
@@ -22,12 +19,10 @@ import {
   type Acceptance,
   type Opening,
 } from './lane-handshake.ts'
-import type { LaneContext } from './outgoing-lane.ts'
 
 export interface IncomingLanesOptions {
   readonly context: LaneContext
   readonly handlers: TransportHandlers
-  readonly log: QuietLog
   onHeard(peer: BrokerId): void
   /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
   onArrived(peer: BrokerId): void
@@ -57,40 +52,30 @@ export class IncomingLanes {
     this.#options = options
   }
 
-  /** Turns the HTTP exchange into a lane, or throws a RequestProblem. `onProven`: the dialer has the secret. */
-  accept(
-    request: IncomingMessage,
-    response: ServerResponse,
-    laneName: string | null,
-    onProven: (peer: BrokerId) => void,
-  ): void {
-    const { context, handlers, log } = this.#options
-    const opening = this.#openingOf(request, laneName)
-    const acceptance: Acceptance = { bootId: context.bootId, nonce: freshNonce() }
-    response.writeHead(200, {
+  /** Turns the connection into a lane of the agreed `version`, or throws a RequestProblem. */
+  accept(connection: IncomingConnection, laneName: string | null, version: number): void {
+    const { context, handlers } = this.#options
+    const opening = this.#openingOf(connection.headers, laneName)
+    const acceptance: Acceptance = { version, bootId: context.bootId, nonce: freshNonce() }
+    connection.respond(200, {
       'content-type': 'application/octet-stream',
+      [HEADER.VERSION]: String(version),
       [HEADER.BOOT]: acceptance.bootId,
       [HEADER.NONCE]: acceptance.nonce,
       [HEADER.PROOF]: acceptanceProof(context.keys.signing, opening, acceptance),
       ...paddingOf(opening.lane),
     })
-    response.flushHeaders()
     const lane = new IncomingLane({
       opening,
       context,
       keys: sessionKeys(context.keys, opening, acceptance),
-      request,
-      response,
+      connection,
       handlers,
-      log,
       onProven: (proven) => {
-        const address = announcedAddress(context.keys, opening, request.headers)
-        const { remoteAddress } = request.socket
-        if (address !== undefined && remoteAddress !== undefined)
-          brokerNames.heardFrom(address.host, remoteAddress)
+        const address = announcedAddress(context.keys, opening, connection.headers)
+        connection.trust(opening.from, address?.host)
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
         this.#onProven(proven)
-        onProven(opening.from)
       },
       onHeard: () => this.#options.onHeard(opening.from),
       onEnd: (ended) => this.#onEnd(ended),
@@ -111,7 +96,7 @@ export class IncomingLanes {
   /** Stops reading, and resolves when the queued responses have been written. Call `close` next. */
   async sayGoodbye(): Promise<void> {
     for (const lane of this.#all) lane.sayGoodbye()
-    await nextIteration()
+    await new Promise<void>((resolve) => this.#options.context.clock.soon(resolve))
   }
 
   close(): void {
@@ -135,10 +120,10 @@ export class IncomingLanes {
   }
 
   /** Verifies the proof first, so that an unauthenticated client learns nothing about the cluster. */
-  #openingOf(request: IncomingMessage, laneName: string | null): Opening {
+  #openingOf(headers: HttpHeaders, laneName: string | null): Opening {
     const { context } = this.#options
-    const opening = claimedOpening(request, laneName)
-    if (!isProven(headerOf(request, HEADER.PROOF), context.keys, (key) => openingProof(key, opening))) {
+    const opening = claimedOpening(headers, laneName)
+    if (!isProven(headerText(headers, HEADER.PROOF), context.keys, (key) => openingProof(key, opening))) {
       throw notAuthenticated()
     }
     if (opening.to !== context.self) {
@@ -161,7 +146,7 @@ export class IncomingLanes {
     }
     const present = this.#proven.get(`${opening.from} ctl`)
     const isOther = present !== undefined && present.bootId !== opening.bootId
-    if (isOther && performance.now() - present.heardAtMs < PRESENT_MS) {
+    if (isOther && context.clock.nowMs() - present.heardAtMs < PRESENT_MS) {
       const detail = `Another process runs as broker ${opening.from}: two brokers must not have the same id.`
       throw new RequestProblem(409, SAME_BROKER_ID, detail)
     }
@@ -169,12 +154,12 @@ export class IncomingLanes {
   }
 }
 
-function claimedOpening(request: IncomingMessage, laneName: string | null): Opening {
+function claimedOpening(headers: HttpHeaders, laneName: string | null): Opening {
   const lane = LANES.find((known): known is LaneName => known === laneName)
   if (lane === undefined)
     throw new RequestProblem(400, 'Unknown lane', `There is no lane '${laneName ?? ''}'.`)
-  const bootId = headerOf(request, HEADER.BOOT)
-  const nonce = headerOf(request, HEADER.NONCE)
+  const bootId = headerText(headers, HEADER.BOOT)
+  const nonce = headerText(headers, HEADER.NONCE)
   if (bootId === undefined || bootId.length > BOOT_ID_LENGTH_MAX || !isNonce(nonce)) {
     throw new RequestProblem(
       400,
@@ -186,15 +171,15 @@ function claimedOpening(request: IncomingMessage, laneName: string | null): Open
     lane,
     bootId,
     nonce,
-    clusterId: clusterIdOf(request),
-    from: brokerHeader(request, HEADER.FROM),
-    to: brokerHeader(request, HEADER.TO),
+    clusterId: clusterIdOf(headers),
+    from: brokerHeader(headers, HEADER.FROM),
+    to: brokerHeader(headers, HEADER.TO),
   }
 }
 
-function clusterIdOf(request: IncomingMessage): string {
+function clusterIdOf(headers: HttpHeaders): string {
   try {
-    return decodeURIComponent(headerOf(request, HEADER.CLUSTER) ?? '')
+    return decodeURIComponent(headerText(headers, HEADER.CLUSTER) ?? '')
   } catch {
     throw new RequestProblem(
       400,

@@ -1,32 +1,16 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { BrokerId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
-import { RequestProblem, headerOf } from '../http-messages.ts'
+import { HEADER, headerText, PROTOCOL_VERSIONS, RequestProblem } from '../http-messages.ts'
 import type { KeyRing } from '../key-ring.ts'
 import type { LaneName } from '../limits.ts'
+import type { HttpHeaders } from '../sockets.ts'
 import type { PeerAddress } from '../transport.ts'
-
-/** Increment it when frames, requests or proofs change incompatibly. Both brokers must use the same version. */
-export const PROTOCOL_VERSION = 4
 
 export const LANE_PATH = '/internal/v1/paxos/stream'
 
 /** The problem title that reports a duplicate broker id. */
 export const SAME_BROKER_ID = 'Same broker id'
-
-/** Headers of the handshake request and response. */
-export const HEADER = {
-  VERSION: 'synod-version',
-  FROM: 'synod-from',
-  TO: 'synod-to',
-  CLUSTER: 'synod-cluster',
-  BOOT: 'synod-boot',
-  ADDRESS: 'synod-address',
-  NONCE: 'synod-nonce',
-  CHALLENGE: 'synod-challenge',
-  PROOF: 'synod-proof',
-} as const
 
 /** Larger than a jumbo frame. */
 const PADDING = { 'synod-padding': '0'.repeat(9_000) }
@@ -51,6 +35,8 @@ export interface Opening {
 
 /** The listener's half of the handshake. */
 export interface Acceptance {
+  /** The agreed version of the protocol. */
+  readonly version: number
   readonly bootId: string
   readonly nonce: string
 }
@@ -71,37 +57,50 @@ export function openingProof(key: Buffer, opening: Opening): string {
 }
 
 export function acceptanceProof(key: Buffer, opening: Opening, acceptance: Acceptance): string {
-  return prove(key, 'accept', [...openingFacts(opening), acceptance.bootId, acceptance.nonce])
+  return prove(
+    key,
+    'accept',
+    [...openingFacts(opening), acceptance.bootId, acceptance.nonce],
+    acceptance.version,
+  )
 }
 
 export function sessionKeys(keys: KeyRing, opening: Opening, acceptance: Acceptance): SessionKeys {
   const facts = [...openingFacts(opening), acceptance.bootId, acceptance.nonce]
   return {
-    forward: keys.derive((key) => Buffer.from(prove(key, 'forward', facts), 'hex')),
-    backward: keys.derive((key) => Buffer.from(prove(key, 'backward', facts), 'hex')),
+    forward: keys.derive((key) => Buffer.from(prove(key, 'forward', facts, acceptance.version), 'hex')),
+    backward: keys.derive((key) => Buffer.from(prove(key, 'backward', facts, acceptance.version), 'hex')),
   }
 }
 
-/** Call it before checking a proof. Proofs depend on the version, so a mismatch would look like a wrong secret. */
-export function requireVersion(request: IncomingMessage): void {
-  const version = headerOf(request, HEADER.VERSION)
-  if (version === String(PROTOCOL_VERSION)) return
-  throw new RequestProblem(400, 'Unsupported protocol version', versionMismatch(version))
-}
-
-/** Both brokers may log this message, so it avoids "this broker". Before version 4, only lanes sent a version. */
-export function versionMismatch(other = '3 or older'): string {
-  return `Broker protocol version ${PROTOCOL_VERSION} is incompatible with version ${other}: run the same Synod release on all brokers.`
+/** Returns the highest version that both this broker and the dialer speak. Throws RequestProblem 400 if there is none. */
+export function agreeOnVersion(headers: HttpHeaders): number {
+  const { min, max } = PROTOCOL_VERSIONS
+  const theirMin = Number(headerText(headers, HEADER.VERSION) ?? 0)
+  const theirMax = Number(headerText(headers, HEADER.VERSION_MAX) ?? theirMin)
+  const version = Math.min(max, theirMax)
+  if (Number.isInteger(version) && version >= Math.max(min, theirMin)) return version
+  // Both brokers may log this message, so it avoids "this broker".
+  const detail = `Broker protocol versions ${min} to ${max} are incompatible with versions ${theirMin} to ${theirMax}: upgrade one minor version at a time.`
+  throw new RequestProblem(400, 'Unsupported protocol version', detail)
 }
 
 export function notAuthenticated(): RequestProblem {
   return new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret is invalid.')
 }
 
+/** Proofs that come before the agreement on a version name this one. It never changes, so that any two brokers can check them. */
+const FIRST_VERSION = 4
+
 /** HMAC-SHA256 in hex. The input is JSON, so that different lists never produce the same bytes. */
-export function prove(key: Buffer, purpose: string, facts: readonly (string | number)[]): string {
+export function prove(
+  key: Buffer,
+  purpose: string,
+  facts: readonly (string | number)[],
+  version = FIRST_VERSION,
+): string {
   return createHmac('sha256', key)
-    .update(JSON.stringify([`synod/${PROTOCOL_VERSION}/${purpose}`, ...facts]))
+    .update(JSON.stringify([`synod/${version}/${purpose}`, ...facts]))
     .digest('hex')
 }
 
@@ -148,7 +147,7 @@ export function addressHeader(
 export function announcedAddress(
   keys: KeyRing,
   opening: Opening,
-  headers: IncomingHttpHeaders,
+  headers: HttpHeaders,
 ): PeerAddress | undefined {
   const [host = '', port = '', proof] = String(headers[HEADER.ADDRESS]).split(' ')
   if (!isProven(proof, keys, (key) => addressProof(key, opening, [host, port]))) return undefined

@@ -1,38 +1,43 @@
-import type { ClientRequest, IncomingMessage } from 'node:http'
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import type { BrokerId } from '../../../base/ids.ts'
-import { dial, tlsMismatch, type DialTls } from '../dial.ts'
-import { headerOf } from '../http-messages.ts'
+import type { Timer } from '../../../base/time/clock.ts'
+import {
+  BodyChunks,
+  HEADER,
+  headerText,
+  problemDetail,
+  PROTOCOL_VERSIONS,
+  VERSION_HEADERS,
+} from '../http-messages.ts'
 import type { KeyRing } from '../key-ring.ts'
 import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
+import type { ConnectionFailure, HttpConnection, HttpHeaders } from '../sockets.ts'
 import type { PeerAddress } from '../transport.ts'
 import { FlushReader, ForgedFlushError } from './flush.ts'
+import type { LaneContext } from './lane-context.ts'
 import {
-  addressHeader,
-  HEADER,
-  LANE_PATH,
-  PROTOCOL_VERSION,
   acceptanceProof,
+  addressHeader,
   freshNonce,
   isNonce,
+  isProven,
+  LANE_PATH,
   openingProof,
   paddingOf,
-  isProven,
-  sessionKeys,
   SAME_BROKER_ID,
+  sessionKeys,
   type Acceptance,
   type Opening,
-  type SessionKeys,
 } from './lane-handshake.ts'
 
 /**
  * Why a session ended:
  * - `refused`: no process listens at the address.
- * - `unreachable`: timeout, network error, or the peer is not ready (503).
+ * - `unreachable`: timeout, or the peer is not ready (503).
  * - `rejected`: the peer rejected the handshake, or the TLS settings of the two brokers do not match.
  * - `duplicate`: the peer reported that another process uses this broker's id.
  * - `forged`, `malformed`: received data failed authentication or decoding.
- * - `lost`: the connection broke.
+ * - `lost`: the connection failed or broke.
  * - `closed`: this broker closed it.
  */
 export type SessionEndKind =
@@ -44,18 +49,13 @@ export interface SessionEnd {
   readonly detail: string
 }
 
-export interface SessionOptions {
+export interface LaneSessionOptions {
   readonly lane: LaneName
-  readonly self: BrokerId
   readonly peer: BrokerId
   readonly address: PeerAddress
-  readonly ownAddress?: PeerAddress | undefined
-  readonly bootId: string
-  readonly clusterId: string
-  readonly keys: KeyRing
-  readonly tls?: DialTls | undefined
-  /** Both sides have proven the key; frames may be written into `sink`. */
-  onOpen(session: LaneSession, keys: SessionKeys): void
+  readonly context: LaneContext
+  /** Both sides have proven the key. Flushes with these keys may be written to the connection. */
+  onOpen(connection: HttpConnection, keys: KeyRing): void
   /** Receives the verified frames of the response body. */
   onFlush(flush: Buffer): void
   /** Called exactly once, even after a failed attempt or `close`. */
@@ -67,154 +67,116 @@ const REASON_BYTES_MAX = 2_048
 
 /** One connection attempt and, if it succeeds, the connection: an HTTP exchange in which both bodies stay open. */
 export class LaneSession {
-  readonly sink: ClientRequest
   readonly clusterId: string
-  /** Resolves when the socket is closed. */
-  readonly gone: Promise<void>
   /** When data last arrived from the peer, even a partial flush. */
   heardAtMs = 0
-  readonly #options: SessionOptions
+  readonly #options: LaneSessionOptions
   readonly #opening: Opening
-  readonly #dialTimer: NodeJS.Timeout
+  readonly #connection: HttpConnection
+  readonly #dialTimer: Timer
+  /** At most one of these two is set, by the response's status. */
   #reader: FlushReader | undefined
+  #rejection: { readonly status: number; readonly body: BodyChunks } | undefined
   #hasEnded = false
-  #hasResponse = false
 
-  constructor(options: SessionOptions) {
+  constructor(options: LaneSessionOptions) {
+    const { lane, peer: to, context } = options
+    const { self: from, bootId, keys, clock } = context
+    const clusterId = context.clusterId()
+    const opening = { lane, clusterId, from, to, bootId, nonce: freshNonce() }
     this.#options = options
-    this.clusterId = options.clusterId
-    const { lane, clusterId, self: from, peer: to, bootId } = options
-    this.#opening = { lane, clusterId, from, to, bootId, nonce: freshNonce() }
-    this.sink = dial(options.address, {
-      tls: options.tls,
-      path: `${LANE_PATH}?lane=${lane}`,
-      headers: {
-        'content-type': 'application/octet-stream',
-        [HEADER.VERSION]: PROTOCOL_VERSION,
-        [HEADER.FROM]: from,
-        [HEADER.TO]: to,
-        [HEADER.CLUSTER]: encodeURIComponent(clusterId),
-        [HEADER.BOOT]: bootId,
-        [HEADER.NONCE]: this.#opening.nonce,
-        [HEADER.PROOF]: openingProof(options.keys.signing, this.#opening),
-        ...addressHeader(options.keys.signing, this.#opening, options.ownAddress),
-        ...paddingOf(lane),
+    this.#opening = opening
+    this.clusterId = clusterId
+    const headers = {
+      'content-type': 'application/octet-stream',
+      ...VERSION_HEADERS,
+      [HEADER.FROM]: String(from),
+      [HEADER.TO]: String(to),
+      [HEADER.CLUSTER]: encodeURIComponent(clusterId),
+      [HEADER.BOOT]: bootId,
+      [HEADER.NONCE]: opening.nonce,
+      [HEADER.PROOF]: openingProof(keys.signing, opening),
+      ...addressHeader(keys.signing, opening, context.ownAddress()),
+      ...paddingOf(lane),
+    }
+    this.#connection = context.sockets.dial(
+      options.address,
+      { path: `${LANE_PATH}?lane=${lane}`, headers },
+      {
+        onResponse: (status, received) => this.#onResponse(status, received),
+        onData: (chunk) => this.#onData(chunk),
+        onEnd: (failure) => this.#onBodyEnd(failure),
       },
-    })
-    this.sink.setNoDelay(true)
-    this.sink.on('response', (response) => this.#onResponse(response))
-    this.sink.on('error', (error: NodeJS.ErrnoException) => this.#onError(error))
-    this.gone = new Promise((resolve) => {
-      this.sink.once('close', () => {
-        this.#end({ kind: 'lost', detail: 'The connection was closed.' })
-        resolve()
-      })
-    })
-    this.sink.flushHeaders()
-    this.#dialTimer = setTimeout(() => {
-      // After a pause of this process, the response may have arrived but not been read yet.
-      setImmediate(() => {
-        if (!this.#hasResponse)
-          this.#end({ kind: 'unreachable', detail: `No response within ${DIAL_TIMEOUT_MS} ms.` })
-      })
-    }, DIAL_TIMEOUT_MS)
+    )
+    // After a pause of this process, the response may have arrived but not been read yet.
+    this.#dialTimer = clock.later(() => clock.soon(() => this.#onDialTimeout()), DIAL_TIMEOUT_MS)
   }
 
   close(end: SessionEnd): void {
-    this.#end(end)
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    this.#dialTimer.cancel()
+    this.#reader?.close()
+    this.#connection.destroy()
+    this.#options.onEnd(end)
   }
 
-  #onResponse(response: IncomingMessage): void {
-    if (this.#hasEnded) return
-    this.#hasResponse = true
-    clearTimeout(this.#dialTimer)
-    if (response.statusCode !== 200) return this.#onRejection(response)
-    const acceptance = acceptanceOf(response)
-    const proof = headerOf(response, HEADER.PROOF)
+  #onDialTimeout(): void {
+    if (this.#reader === undefined)
+      this.close({ kind: 'unreachable', detail: `No response within ${DIAL_TIMEOUT_MS} ms.` })
+  }
+
+  #onResponse(status: number, headers: HttpHeaders): void {
+    if (status !== 200) return void (this.#rejection = { status, body: new BodyChunks(REASON_BYTES_MAX) })
+    this.#dialTimer.cancel()
+    const { context, onOpen, onFlush } = this.#options
+    const acceptance = acceptanceOf(headers)
+    const proof = headerText(headers, HEADER.PROOF)
     if (
       acceptance === undefined ||
-      !isProven(proof, this.#options.keys, (key) => acceptanceProof(key, this.#opening, acceptance))
+      !isProven(proof, context.keys, (key) => acceptanceProof(key, this.#opening, acceptance))
     ) {
-      return this.#end({ kind: 'forged', detail: 'The peer sent an invalid proof of the cluster secret.' })
+      return this.close({ kind: 'forged', detail: 'The peer sent an invalid proof of the cluster secret.' })
     }
-    const keys = sessionKeys(this.#options.keys, this.#opening, acceptance)
-    const reader = new FlushReader({
-      keys: keys.backward,
+    const { forward, backward } = sessionKeys(context.keys, this.#opening, acceptance)
+    this.#reader = new FlushReader({
+      keys: backward,
+      tagOf: context.tuning.tagOf,
       bytesMax: FLUSH_BYTES_MAX,
-      onFlush: (flush) => this.#options.onFlush(flush),
+      onFlush,
     })
-    this.#reader = reader
-    this.heardAtMs = performance.now()
-    response.on('data', (chunk: Buffer) => this.#onData(reader, chunk))
-    response.on('end', () => this.#end({ kind: 'lost', detail: 'The peer ended the lane.' }))
-    response.on('error', (error) => this.#end({ kind: 'lost', detail: error.message }))
-    this.#options.onOpen(this, keys)
+    this.heardAtMs = context.clock.nowMs()
+    onOpen(this.#connection, forward)
   }
 
-  #onData(reader: FlushReader, chunk: Buffer): void {
-    this.heardAtMs = performance.now()
+  #onData(chunk: Buffer): void {
+    if (this.#rejection?.body.add(chunk) === false) return this.#onBodyEnd()
+    this.heardAtMs = this.#options.context.clock.nowMs()
     try {
-      reader.push(chunk)
+      this.#reader?.push(chunk)
     } catch (error) {
-      if (error instanceof ForgedFlushError) return this.#end({ kind: 'forged', detail: error.message })
-      if (error instanceof MalformedBytesError) return this.#end({ kind: 'malformed', detail: error.message })
+      if (error instanceof ForgedFlushError) return this.close({ kind: 'forged', detail: error.message })
+      if (error instanceof MalformedBytesError)
+        return this.close({ kind: 'malformed', detail: error.message })
       throw error
     }
   }
 
-  #onRejection(response: IncomingMessage): void {
-    const chunks: Buffer[] = []
-    let byteLength = 0
-    const finish = (): void => {
-      const reason = Buffer.concat(chunks).subarray(0, REASON_BYTES_MAX).toString('utf8')
-      const no = reason.includes(SAME_BROKER_ID) ? 'duplicate' : 'rejected'
-      const kind = response.statusCode === 503 ? 'unreachable' : no
-      this.#end({
-        kind,
-        detail: reasonOf(reason) ?? `The peer responded with status ${response.statusCode}.`,
-      })
-    }
-    response.on('data', (chunk: Buffer) => {
-      chunks.push(chunk)
-      byteLength += chunk.length
-      if (byteLength >= REASON_BYTES_MAX) finish()
-    })
-    response.on('end', finish)
-    response.on('error', finish)
-  }
-
-  #onError(error: NodeJS.ErrnoException): void {
-    if (error.code === 'ECONNREFUSED')
-      return this.#end({ kind: 'refused', detail: 'The connection was refused.' })
-    const mismatch = tlsMismatch(this.sink, error, this.#options.tls)
-    if (mismatch !== undefined) return this.#end({ kind: 'rejected', detail: mismatch })
-    this.#end({ kind: this.#reader === undefined ? 'unreachable' : 'lost', detail: error.message })
-  }
-
-  #end(end: SessionEnd): void {
-    if (this.#hasEnded) return
-    this.#hasEnded = true
-    clearTimeout(this.#dialTimer)
-    this.#reader?.close()
-    this.sink.destroy()
-    this.#options.onEnd(end)
+  #onBodyEnd(failure?: ConnectionFailure): void {
+    if (this.#rejection === undefined)
+      return this.close(failure ?? { kind: 'lost', detail: 'The peer ended the lane.' })
+    const { status, body } = this.#rejection
+    const reason = body.join().toString()
+    const kind = reason.includes(SAME_BROKER_ID) ? 'duplicate' : 'rejected'
+    const detail = problemDetail(reason) ?? `The peer responded with status ${status}.`
+    this.close({ kind: status === 503 ? 'unreachable' : kind, detail })
   }
 }
 
-function acceptanceOf(response: IncomingMessage): Acceptance | undefined {
-  const bootId = headerOf(response, HEADER.BOOT)
-  const nonce = headerOf(response, HEADER.NONCE)
-  return bootId === undefined || !isNonce(nonce) ? undefined : { bootId, nonce }
-}
-
-/** Extracts `detail` from a problem document. */
-function reasonOf(body: string): string | undefined {
-  try {
-    const problem: unknown = JSON.parse(body)
-    const detail =
-      typeof problem === 'object' && problem !== null && 'detail' in problem ? problem.detail : undefined
-    return typeof detail === 'string' ? detail : undefined
-  } catch {
-    return undefined
-  }
+function acceptanceOf(headers: HttpHeaders): Acceptance | undefined {
+  const version = Number(headerText(headers, HEADER.VERSION))
+  const bootId = headerText(headers, HEADER.BOOT)
+  const nonce = headerText(headers, HEADER.NONCE)
+  const isSpoken = version >= PROTOCOL_VERSIONS.min && version <= PROTOCOL_VERSIONS.max
+  return isSpoken && bootId !== undefined && isNonce(nonce) ? { version, bootId, nonce } : undefined
 }

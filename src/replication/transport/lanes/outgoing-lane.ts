@@ -1,33 +1,23 @@
 import type { BrokerId } from '../../../base/ids.ts'
-import type { LaneCounters, TransportCounters } from '../counters.ts'
-import type { DialTls } from '../dial.ts'
+import type { Timer } from '../../../base/time/clock.ts'
+import type { LaneCounters } from '../counters.ts'
 import type { KeyRing } from '../key-ring.ts'
 import {
   QUIET_MS_MAX,
   KEEPALIVE_MS,
   SILENCE_MS_MAX,
   CONTROL_REOPEN_DELAY_MAX_MS,
-  QUEUE_BYTES_MAX,
   REOPEN_DELAY_MAX_MS,
   REOPEN_DELAY_MIN_MS,
   STABLE_SESSION_MS,
   type LaneName,
 } from '../limits.ts'
+import type { HttpConnection } from '../sockets.ts'
 import type { PeerAddress } from '../transport.ts'
 import { FlushWriter } from './flush.ts'
+import type { LaneContext } from './lane-context.ts'
 import { LaneQueue, type OutgoingFrame, type QueueHandle } from './lane-queue.ts'
 import { LaneSession, type SessionEnd } from './lane-session.ts'
-
-/** State shared by all lanes of a broker. */
-export interface LaneContext {
-  readonly self: BrokerId
-  readonly bootId: string
-  readonly keys: KeyRing
-  readonly tls: DialTls | undefined
-  readonly counters: TransportCounters
-  clusterId(): string
-  ownAddress(): PeerAddress | undefined
-}
 
 export interface OutgoingLaneOptions {
   readonly lane: LaneName
@@ -54,19 +44,21 @@ export class OutgoingLane {
   readonly #options: OutgoingLaneOptions
   readonly #counters: LaneCounters
   readonly #queue: LaneQueue
-  readonly #gone = new Set<Promise<void>>()
   readonly #silence = new SilenceWatch()
   #state: LaneState = 'idle'
   #session: LaneSession | undefined
   #writer: FlushWriter | undefined
   #failures = 0
   #openedAtMs = 0
-  #timer: NodeJS.Timeout | undefined
+  #timer: Timer | undefined
 
   constructor(options: OutgoingLaneOptions) {
     this.#options = options
     this.#counters = options.context.counters.lanes[options.lane]
-    this.#queue = new LaneQueue(QUEUE_BYTES_MAX[options.lane], () => this.#counters.dropped++)
+    this.#queue = new LaneQueue(
+      options.context.tuning.queueBytesMax[options.lane],
+      () => this.#counters.dropped++,
+    )
   }
 
   get state(): LaneState {
@@ -102,36 +94,28 @@ export class OutgoingLane {
   /** Opens the lane now if it is down and may be opened. */
   dial(): void {
     if (this.#state === 'opening' || this.#state === 'open' || this.#state === 'closed') return
-    clearTimeout(this.#timer)
+    this.#timer?.cancel()
     if (!this.#options.mayDial()) return
     this.#state = 'opening'
     const { context, lane, peer } = this.#options
-    const session: LaneSession = new LaneSession({
+    this.#session = new LaneSession({
       lane,
-      self: context.self,
       peer,
       address: this.#options.address(),
-      ownAddress: context.ownAddress(),
-      bootId: context.bootId,
-      clusterId: context.clusterId(),
-      keys: context.keys,
-      tls: context.tls,
-      onOpen: (opened, keys) => this.#onOpen(opened, keys.forward),
+      context,
+      onOpen: (connection, keys) => this.#onOpen(connection, keys),
       onFlush: (flush) => {
         this.#counters.bytesIn += flush.length
         this.#options.onFlush(flush)
       },
       onEnd: (end) => this.#onEnd(end),
     })
-    this.#session = session
-    this.#gone.add(session.gone)
-    void session.gone.then(() => this.#gone.delete(session.gone))
   }
 
   /** Call it periodically. Probes a quiet lane, and reconnects if the probe times out. */
   checkSilence(): void {
     if (this.#session === undefined || this.#writer === undefined) return
-    const finding = this.#silence.check(performance.now(), this.#session.heardAtMs)
+    const finding = this.#silence.check(this.#options.context.clock.nowMs(), this.#session.heardAtMs)
     if (finding === 'probe') this.#writer.writeEmpty()
     if (finding === 'lost') this.reset(`No data arrived on this lane for ${SILENCE_MS_MAX} ms.`)
   }
@@ -148,22 +132,23 @@ export class OutgoingLane {
     this.#queue.clear()
   }
 
-  /** Closes the lane permanently. Resolves when all its sockets are closed. */
-  async close(): Promise<void> {
-    clearTimeout(this.#timer)
-    const session = this.#session
+  /** Closes the lane permanently. */
+  close(): void {
+    this.#timer?.cancel()
     this.#state = 'closed'
-    session?.close({ kind: 'closed', detail: 'This broker closed the lane.' })
+    this.#session?.close({ kind: 'closed', detail: 'This broker closed the lane.' })
     this.#queue.clear()
-    await Promise.all(this.#gone)
   }
 
-  #onOpen(session: LaneSession, keys: KeyRing): void {
+  #onOpen(connection: HttpConnection, keys: KeyRing): void {
+    const { clock, tuning, counters } = this.#options.context
     this.#state = 'open'
-    this.#openedAtMs = performance.now()
-    this.#options.context.counters.lanesOpened++
+    this.#openedAtMs = clock.nowMs()
+    counters.lanesOpened++
     const writer = new FlushWriter({
-      sink: session.sink,
+      connection,
+      clock,
+      tuning,
       keys,
       queue: this.#queue,
       counters: this.#counters,
@@ -177,17 +162,18 @@ export class OutgoingLane {
   }
 
   #onEnd(end: SessionEnd): void {
+    const { clock, counters } = this.#options.context
     const wasOpen = this.#writer !== undefined
     this.#writer?.close()
     this.#writer = undefined
     this.#session = undefined
-    if (wasOpen) this.#options.context.counters.lanesLost++
-    if (wasOpen && performance.now() - this.#openedAtMs >= STABLE_SESSION_MS) this.#failures = 0
+    if (wasOpen) counters.lanesLost++
+    if (wasOpen && clock.nowMs() - this.#openedAtMs >= STABLE_SESSION_MS) this.#failures = 0
     if (this.#state !== 'closed') this.#state = 'failed'
     this.#queue.clear()
     this.#options.onEnd(end)
     if (this.#state !== 'failed') return
-    this.#timer = setTimeout(() => this.dial(), this.#nextDelayMs(end))
+    this.#timer = clock.later(() => this.dial(), this.#nextDelayMs(end))
   }
 
   /** Exponential backoff that starts at zero after a stable session. A rejection or forgery gets the maximum delay. */

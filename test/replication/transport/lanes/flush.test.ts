@@ -21,6 +21,7 @@ function flush(sequence: number, frames: Buffer): Buffer {
 function readAll(chunks: readonly Buffer[], bytesMax = 1_000_000): Buffer[] {
   const flushes: Buffer[] = []
   const reader = new FlushReader({
+    tagOf: flushTag,
     keys: new KeyRing(fixedSecrets(KEY)),
     bytesMax,
     onFlush: (bytes) => flushes.push(bytes),
@@ -62,6 +63,7 @@ test('a flipped bit anywhere is found, and nothing of its flush is delivered', (
       tampered.writeUInt8(tampered.readUInt8(at) ^ (1 << bit), at)
       const flushes: string[] = []
       const reader = new FlushReader({
+        tagOf: flushTag,
         keys: new KeyRing(fixedSecrets(KEY)),
         bytesMax: 1_000,
         onFlush: (bytes) => flushes.push(bytes.toString()),
@@ -96,6 +98,7 @@ test('a length above the limit is rejected before the bytes come', () => {
 test('a reader that was closed within a flush hands on nothing more', () => {
   const flushes: Buffer[] = []
   const reader = new FlushReader({
+    tagOf: flushTag,
     keys: new KeyRing(fixedSecrets(KEY)),
     bytesMax: 1_000,
     onFlush: (bytes) => {

@@ -6,6 +6,7 @@ import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
 import type { BrokerId, Replica } from '../../../../src/base/ids.ts'
+import { MemorySockets } from '../../../support/memory-sockets.ts'
 import type { Random } from '../../../support/random.ts'
 import { Disk, type DiskUser } from '../../harness/disk.ts'
 import { Machine, WALL_START_MS } from '../../harness/machine.ts'
@@ -16,18 +17,20 @@ import { offlineCorruptionOf } from '../faults/corruption.ts'
 import { changesMembers, losesMajority } from '../swarm.ts'
 import { brokerConfig } from './broker-config.ts'
 import { ConnectionLost, ConnectionRefused } from './connection.ts'
+import { LossyTransport } from './lossy-transport.ts'
 import { isDiskError, isRemoval } from './process-errors.ts'
-import { SimulatedTransport } from './transport.ts'
 
 /** A broker is killed if its shutdown takes longer than this. */
 const STOP_MAX_MS = 15_000
 /** The delay before an operator restarts a removed broker with an empty disk. */
 const AS_NEW_AFTER_MS = 300
+/** After the other crashes, the machine closes the connections and refuses new ones. */
+const SILENT_CRASH_RATE = 0.3
 
 export interface BrokerProcess {
   readonly composition: Composition
   readonly store: JournaledStore
-  readonly transport: SimulatedTransport
+  readonly sockets: MemorySockets
   readonly clock: VirtualClock
   /** Clients whose connection breaks when the process ends. */
   readonly onEnd: Set<() => void>
@@ -43,6 +46,7 @@ export class SimulatedBroker {
 
   readonly #context: BrokersContext
   readonly machine: Machine
+  readonly #crashes: Random
   #process: BrokerProcess | undefined
   #isOn = false
   #isStopping = false
@@ -77,6 +81,7 @@ export class SimulatedBroker {
       random.fork('disk'),
     )
     this.machine = new Machine(context, random)
+    this.#crashes = random.fork('crashes')
     this.#wallErrorMs = Math.floor(random.between(-500, 500))
     this.#wallErrorMaxMs = this.#wallErrorMs
   }
@@ -127,9 +132,10 @@ export class SimulatedBroker {
     this.#boot(incarnation).catch((error: unknown) => this.#ended(incarnation, error))
   }
 
-  /** Cuts the power: memory is lost, and unsynced writes may be lost. */
+  /** Cuts the power: memory is lost, and unsynced writes may be lost. The peers may not hear of it. */
   crash(): void {
     if (!this.#isOn) return
+    if (this.#crashes.chance(SILENT_CRASH_RATE)) this.#context.board.silent.add(this.id)
     this.#note(TRACED.CRASH, this.incarnation, `broker ${this.id} crashes`)
     this.#end()
   }
@@ -178,22 +184,18 @@ export class SimulatedBroker {
     })
   }
 
-  /** The peer's port refuses connections: its process is gone. */
-  refusedBy(peer: BrokerId): void {
-    const { process } = this
-    if (process === undefined) return
-    this.machine.inProcess(this.incarnation, () => process.composition.node.heartbeats.refused(peer))
-  }
-
   async #boot(incarnation: number): Promise<void> {
     const clock = this.machine.newClock()
     const store = await this.#openStore(incarnation, clock)
-    const inProcess = (run: () => void): void => this.machine.inProcess(incarnation, run)
-    const transport = new SimulatedTransport(this.#context, this.id, {
-      inProcess,
-      later: (run, delayMs) => clock.later(run, delayMs),
-    })
     if (this.incarnation !== incarnation) return
+    const sockets = new MemorySockets(this.#context.board, this.id, (run) =>
+      this.machine.inProcess(incarnation, run),
+    )
+    const { options, bootstrapCalls } = sockets.wiring(clock)
+    const bootId = `boot-${this.id}-${incarnation}`
+    const logger = this.#logger()
+    const clusterId = () => store.identity.clusterId
+    const transport = new LossyTransport(this.#context, { ...options, bootId, clusterId, logger })
     transport.namesStoreFromMs = this.#context.queue.nowMs + this.#firstHeartbeatMs
     this.#firstHeartbeatMs = 0
     const composition = new Composition({
@@ -201,15 +203,12 @@ export class SimulatedBroker {
       store,
       transport,
       secrets: fixedSecrets(),
-      bootstrapCalls: {
-        askHello: (address) => transport.askHello(address),
-        sendBootstrap: (address, bootstrap) => transport.sendBootstrap(address, bootstrap),
-      },
+      bootstrapCalls,
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,
-      bootId: `boot-${this.id}-${incarnation}`,
+      bootId,
       newId: () => `id-${this.id}-${++this.#drawnIds}`,
-      logger: this.#logger(),
+      logger,
       stages: NO_STAGES,
       exchangeMs: this.#context.swarm.exchangeMs,
       publicUrl: () => `http://broker-${this.id}`,
@@ -217,7 +216,7 @@ export class SimulatedBroker {
       onFatal: (error) => this.#ended(incarnation, error),
     })
     await composition.listen()
-    this.#process = { composition, store, transport, clock, onEnd: new Set() }
+    this.#process = { composition, store, sockets, clock, onEnd: new Set() }
     await composition.join()
   }
 
@@ -288,7 +287,7 @@ export class SimulatedBroker {
     this.#isOn = false
     this.#process = undefined
     process?.composition.halt()
-    process?.transport.halt()
+    void process?.sockets.close()
     this.disk.crash()
     for (const lost of process?.onEnd ?? []) lost()
     this.#isStopping = false

@@ -60,11 +60,17 @@ function shutDown(tools: Tools): void {
   startLater(tools, broker)
 }
 
-function breakLanes({ context, any, note }: Tools): void {
+/** Usually resets connections. Sometimes a firewall forgets them, and only their silence tells. */
+function breakLanes({ context, random, any, note }: Tools): void {
   const a = any().id
   const b = any().id
-  context.lanes.breakBetween(({ from, to }) => from.id === a && to.id === b)
-  note(`the lane from broker ${a} to ${b} breaks`)
+  const isSilent = random.chance(0.1)
+  for (const connection of context.board.between(a, b)) {
+    if (random.chance(0.5)) continue
+    if (isSilent) connection.forget()
+    else connection.reset()
+  }
+  note(`lanes from broker ${a} to ${b} ${isSilent ? 'fall silent' : 'break'}`)
 }
 
 function failWrite({ any, note }: Tools): void {

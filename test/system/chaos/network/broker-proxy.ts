@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
-import { HEADER } from '../../../../src/replication/transport/lanes/lane-handshake.ts'
+import { HEADER } from '../../../../src/replication/transport/http-messages.ts'
 import { Pipe, type Link } from './link.ts'
 
 const PORT_RETRY_MS = 100

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { freePorts } from '../../../../src/cli/dev/ports.ts'
-import { HEADER } from '../../../../src/replication/transport/lanes/lane-handshake.ts'
+import { HEADER } from '../../../../src/replication/transport/http-messages.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { Network } from './network.ts'
 
