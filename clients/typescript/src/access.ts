@@ -2,8 +2,11 @@ import { NoResponse } from './problem.ts'
 import { reasonOf } from './reachability.ts'
 
 export interface AccessOptions {
-  /** A key, or a token that is not renewed. A browser should get tokens from its backend instead. */
-  readonly key?: string | undefined
+  /**
+   * A key, or a token that is not renewed. A function is called for each request, so that a key can be replaced. A browser
+   * should get tokens from its backend instead.
+   */
+  readonly key?: string | (() => string | undefined) | undefined
   /**
    * Returns a token. It is called before the first request, when an open connection is about to expire, and after
    * `token-expired`. If it throws, the client treats that like an unreachable broker.
@@ -15,6 +18,8 @@ export interface AccessOptions {
   readonly certFile?: string | undefined
   /** The private key of `certFile` (PEM). */
   readonly keyFile?: string | undefined
+  /** More options for `tls.connect`, such as `checkServerIdentity`. Only in Node. */
+  readonly tls?: object | undefined
 }
 
 interface TlsOptions {
@@ -33,6 +38,7 @@ export class Access {
   readonly trust: { readonly dispatcher?: unknown }
   readonly #tls: TlsOptions | undefined
   readonly #ask: AccessOptions['token']
+  readonly #key: (() => string | undefined) | undefined
   #current: string | undefined
   #asking: Promise<string> | undefined
 
@@ -42,9 +48,10 @@ export class Access {
       throw new TypeError('Pass either `key` or `token`, not both.')
     if (token !== undefined && typeof token !== 'function')
       throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
-    this.#current = key === undefined ? undefined : checked(key)
+    if (typeof key === 'function') this.#key = key
+    else if (key !== undefined) this.#current = checked(key)
     this.#ask = token
-    this.#tls = tlsOf(options)
+    this.#tls = options.tls === undefined ? tlsOf(options) : { ...tlsOf(options), ...options.tls }
     this.trust = this.tls === undefined ? {} : { dispatcher: agentFor(this.tls) }
   }
 
@@ -61,8 +68,10 @@ export class Access {
     return this.#ask !== undefined
   }
 
-  /** The key or token to send. Rejects with NoResponse. */
+  /** The key or token to send. Rejects with NoResponse, or with the error of a `key` function. */
   async credential(): Promise<string | undefined> {
+    const key = this.#key?.()
+    if (key !== undefined) return checked(key)
     const ask = this.#ask
     if (this.#current !== undefined || ask === undefined) return this.#current
     this.#asking ??= askFor(ask).finally(() => (this.#asking = undefined))

@@ -10,7 +10,20 @@ export function createApi(baseUrl: string, options: Omit<ClientOptions, 'baseUrl
   return createFetchClient<paths>({ ...options, baseUrl })
 }
 
-type Schemas = components['schemas']
+/** Yields each page of a list: `pages((query) => load({ ...query, prefix }))`. */
+export async function* pages<Page extends { readonly nextPageToken?: string }>(
+  load: (query: { pageToken?: string }) => Promise<Page>,
+): AsyncGenerator<Page, void, void> {
+  for (let query = {}; ;) {
+    const page = await load(query)
+    yield page
+    if (page.nextPageToken === undefined) return
+    query = { pageToken: page.nextPageToken }
+  }
+}
+
+/** The schemas of the API, such as `Schemas['Topic']`. */
+export type Schemas = components['schemas']
 type Fits<Given extends Wanted, Wanted> = Given
 
 /** The hand-written types do not depend on generated code. This fails to compile if they differ from it. */

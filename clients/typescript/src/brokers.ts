@@ -1,13 +1,14 @@
 import type { Access } from './access.ts'
+import type { CallOptions } from './options.ts'
 import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
-import { reasonOf, type Reachability } from './reachability.ts'
+import { isNotConnected, reasonOf, type Reachability } from './reachability.ts'
 
 const BACKOFF_FIRST_MS = 100
 const BACKOFF_MS_MAX = 5_000
 /** Limits a long poll. The wait of a call is added to its timeouts. */
 const WAIT_MS_MAX = 60_000
 
-export interface BrokerRequest {
+export interface BrokerRequest extends CallOptions {
   readonly method: string
   /** Starts with '/v1/' and includes the query. */
   readonly path: string
@@ -19,9 +20,6 @@ export interface BrokerRequest {
   readonly bodyForm?: 'whole' | 'stream'
   /** For all attempts together. */
   readonly timeoutMs: number
-  /** The maximum number of attempts. By default, only the timeout limits them. */
-  readonly triesMax?: number | undefined
-  readonly signal?: AbortSignal | undefined
 }
 
 /** Any broker accepts any request, so the client uses one and fails over to the next. */
@@ -60,6 +58,14 @@ export class Brokers {
     return this.#urls[this.#at] as string
   }
 
+  /** The path and the query of a URL at one of the brokers. */
+  pathOf(url: string): string {
+    const bases = this.#urls.map((each) => new URL(`${each}/`).href)
+    const base = bases.find((each) => url.startsWith(each))
+    if (base === undefined) throw new TypeError(`${url} is not at one of this client's brokers.`)
+    return url.slice(base.length - 1)
+  }
+
   /** Switches to the next broker, unless another call has already done so. */
   moveOn(from: string): void {
     if (this.current === from) this.#at = (this.#at + 1) % this.#urls.length
@@ -81,16 +87,13 @@ export class Brokers {
         if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
         // Also when giving up, so that the next call starts at another broker.
-        if (
-          isUnclear(error) ||
-          (error instanceof SynodProblem && error.problem.retryable && !isLimited(error))
-        )
-          this.moveOn(url)
+        if (isBrokerAtFault(error)) this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
         const isOver = failures === request.triesMax || Date.now() + pauseMs > giveUpAtMs
-        if (isOver || !mayRepeat(error, request.isRepeatable))
-          throw mayHaveHappened ? asUnclear(error) : error
+        const isRetried =
+          !isOver && mayRepeat(error, request.isRepeatable) && request.shouldRetry?.(error, pauseMs) !== false
+        if (!isRetried) throw mayHaveHappened ? asUnclear(error) : error
         if (isUnreachable(error)) this.#reachability?.failed(url, error.message)
         await pause(pauseMs, request.signal)
       }
@@ -122,7 +125,7 @@ export class Brokers {
     signal?.addEventListener('abort', onAbort)
     const timer = setTimeout(
       () => abort.abort(new Error('timed out')),
-      Math.max(1, Math.min(this.#tryMs + waitMsOf(request.path), leftMs)),
+      Math.max(1, Math.min((request.tryMs ?? this.#tryMs) + waitMsOf(request.path), leftMs)),
     )
     try {
       const response = await this.#answer(url, request, credential, abort.signal)
@@ -166,23 +169,35 @@ export function waitMsOf(path: string): number {
 
 function noResponse(url: string): (cause: unknown) => never {
   return (cause) => {
-    throw new NoResponse(`${url} did not answer: ${reasonOf(cause)}.`, { cause })
+    throw new NoResponse(`${url} did not answer: ${reasonOf(cause)}.`, {
+      cause,
+      url,
+      mayHaveArrived: !isNotConnected(cause),
+    })
   }
 }
 
+function isBrokerAtFault(error: unknown): boolean {
+  if (!(error instanceof SynodProblem)) return true
+  return isUnclear(error) || (error.problem.retryable && !isLimited(error))
+}
+
 function isUnclear(error: unknown): boolean {
+  if (error instanceof NoResponse) return error.mayHaveArrived
   return !(error instanceof SynodProblem) || error.problem.sideEffects === 'possible'
 }
 
 /** Marks side effects as possible, because an earlier attempt may have succeeded. */
 function asUnclear(error: unknown): unknown {
+  if (error instanceof NoResponse)
+    return new NoResponse(error.message, { cause: error.cause, url: error.url })
   if (!(error instanceof SynodProblem)) return error
   return new SynodProblem({ ...error.problem, sideEffects: 'possible' })
 }
 
-/** Retries if the broker allows it, or if there was no response and the request is idempotent. */
-function mayRepeat(error: unknown, isRepeatable: boolean): boolean {
-  if (error instanceof NoResponse) return isRepeatable
+/** Retries if the broker allows it, or if there was no response and the request is idempotent or was never sent. */
+function mayRepeat(error: unknown, isRepeatable: boolean): error is SynodProblem | NoResponse {
+  if (error instanceof NoResponse) return isRepeatable || !error.mayHaveArrived
   if (!(error instanceof SynodProblem)) return false
   const { retryable, code, sideEffects } = error.problem
   if (code === 'outcome-unknown' || sideEffects === 'possible')

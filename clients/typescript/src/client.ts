@@ -24,6 +24,7 @@ import type {
   ProduceBytesOptions,
   ProduceOptions,
   ReadOptions,
+  SendOptions,
   StreamOptions,
   Token,
   TokenSpec,
@@ -35,10 +36,11 @@ import {
   type Receipt,
   type RecordBatch,
   type RecordInput,
+  type RecordLine,
   type RecordPage,
   type SynodRecord,
 } from './records.ts'
-import { stream } from './stream.ts'
+import { streamLines, streamRecords } from './stream.ts'
 import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } from './subscribe.ts'
 
 export type { AccessOptions } from './access.ts'
@@ -57,13 +59,15 @@ export type { IngestResult } from './ingest.ts'
 export type * from './options.ts'
 export { NoResponse, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
-export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
+export type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type BatchOptions = Omit<EachBatchOptions, 'access'>
 export type SubscribeOptions = Omit<EachRecordOptions, 'access'>
 
 /** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. */
 export interface SynodClient {
+  /** The broker that gets the next request. */
+  readonly url: string
   /** Creates the topic, or verifies that it exists with these settings. */
   createTopic(topic: string, spec?: TopicSpec, options?: CallOptions): Promise<void>
   /**
@@ -95,6 +99,8 @@ export interface SynodClient {
   readPage(topic: string, options?: PageOptions): Promise<RecordPage>
   /** Streams the existing records, and with `follow` also new ones. Unlike `subscribe`, it does not reconnect. */
   stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
+  /** Like `stream`, but yields the records that have arrived together, each with its source text. */
+  streamLines(topic: string, options?: StreamOptions): AsyncGenerator<readonly RecordLine[], void, void>
   /**
    * Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Throws SynodProblem
    * if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the request is invalid.
@@ -128,6 +134,11 @@ export interface SynodClient {
   createToken(spec?: TokenSpec, options?: CallOptions): Promise<Token>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
+  /**
+   * Sends any request with this client's credentials and failover. Its URL is at any of the client's brokers, and its body is
+   * buffered. So `createApi(urls[0], { fetch: client.send })` is the typed API, with calls that reject like all others.
+   */
+  readonly send: (request: Request, options?: SendOptions) => Promise<Response>
 }
 
 const CALL_MS = 30_000
@@ -142,28 +153,71 @@ export function createSynodClient(
   const access = new Access(options)
   const brokers = new Brokers(urls, { ...options, access }, reachability)
   const { fetch, WebSocket } = options
-  /** Every request of this client is safe to repeat. */
-  const send = (
-    request: Pick<BrokerRequest, 'method' | 'path' | 'headers' | 'body'>,
-    { timeoutMs = CALL_MS + waitMsOf(request.path), triesMax, signal }: CallOptions,
-  ): Promise<Response> => brokers.request({ ...request, isRepeatable: true, timeoutMs, triesMax, signal })
-  const get = async (path: string, more: CallOptions = {}): Promise<unknown> =>
-    (await send({ method: 'GET', path }, more)).json()
+  const linked = <More>(topic: string, more: More) => ({ fetch, WebSocket, ...more, urls, topic, access })
+  return {
+    get url() {
+      return brokers.current
+    },
+    ...writingCalls(brokers),
+    ...readingCalls(brokers),
+    subscribe: (topic, more = {}) => eachRecord(linked(topic, more), reachability),
+    subscribeBatches: (topic, more = {}) => eachBatch(linked(topic, more), reachability),
+    consume: (topic, more) => consume(linked(topic, more), reachability),
+    work: (topic, more, handler) => work(linked(topic, more), reachability, handler),
+    consumeBatches: (topic, more) => consumeBatches(linked(topic, more), reachability),
+    workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, handler),
+    async send(request, more = {}) {
+      const { method, headers, signal } = request
+      const isKeyed = headers.has('idempotency-key') || headers.has('producer-id')
+      const { isRepeatable = isKeyed || method === 'GET' || method === 'HEAD' } = more
+      const body = request.body === null ? {} : { body: new Uint8Array(await request.arrayBuffer()) }
+      const sent = {
+        method,
+        path: brokers.pathOf(request.url),
+        headers: Object.fromEntries(headers),
+        ...body,
+      }
+      return call(brokers, sent, { ...more, signal: more.signal ?? signal }, isRepeatable)
+    },
+  }
+}
+
+function call(
+  brokers: Brokers,
+  request: Pick<BrokerRequest, 'method' | 'path' | 'headers' | 'body'>,
+  { timeoutMs = CALL_MS + waitMsOf(request.path), triesMax, tryMs, shouldRetry, signal }: CallOptions,
+  isRepeatable = true,
+): Promise<Response> {
+  return brokers.request({ ...request, isRepeatable, timeoutMs, triesMax, tryMs, shouldRetry, signal })
+}
+
+async function callJson<Body>(...request: Parameters<typeof call>): Promise<Body> {
+  return (await (await call(...request)).json()) as Body
+}
+
+/** Each of these requests is safe to repeat. */
+function writingCalls(
+  brokers: Brokers,
+): Pick<SynodClient, 'createTopic' | 'produce' | 'ingest' | 'produceBytes' | 'createToken'> {
   const postBatch = async (
     path: string,
     body: string,
     headers: BrokerRequest['headers'],
     more: CallOptions,
   ) => {
-    const answer = await send({ method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }, more)
-    return ((await answer.json()) as { results: readonly Receipt[] }).results
+    const request = { method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }
+    return (await callJson<{ results: readonly Receipt[] }>(brokers, request, more)).results
   }
+  const withJson = (method: string, path: string, body: object) => ({
+    method,
+    path,
+    headers: JSON_HEADERS,
+    body: JSON.stringify(body),
+  })
   return {
+    createToken: (spec = {}, more = {}) => callJson(brokers, withJson('POST', '/v1/tokens', spec), more),
     async createTopic(topic, spec = {}, more = {}) {
-      await send(
-        { method: 'PUT', path: pathOf(topic), headers: JSON_HEADERS, body: JSON.stringify(spec) },
-        more,
-      )
+      await call(brokers, withJson('PUT', pathOf(topic), spec), more)
     },
     async produce(topic, records, more = {}) {
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
@@ -178,7 +232,12 @@ export function createSynodClient(
     ingest: (topic, records, more) =>
       ingest(
         {
-          topic: async () => (await get(`${pathOf(topic)}?linearizable=true`, more)) as IngestTopic,
+          topic: () =>
+            callJson<IngestTopic>(
+              brokers,
+              { method: 'GET', path: `${pathOf(topic)}?linearizable=true` },
+              more,
+            ),
           postBatch: (body, headers) => postBatch(`${pathOf(topic)}/batches`, body, headers, more),
         },
         records,
@@ -196,51 +255,38 @@ export function createSynodClient(
         recordCount: 1,
         describe: () => JSON.stringify([path, headers, base64Of(body)]),
         async send(identity) {
-          const answer = await send(
-            { method: 'POST', path, headers: { ...identity, ...headers }, body },
-            more,
-          )
-          return [(await answer.json()) as Receipt]
+          const request = { method: 'POST', path, headers: { ...identity, ...headers }, body }
+          return [await callJson<Receipt>(brokers, request, more)]
         },
       })
       return receipt as Receipt
     },
+  }
+}
+
+function readingCalls(
+  brokers: Brokers,
+): Pick<SynodClient, 'readBytes' | 'readPage' | 'stream' | 'streamLines' | 'get'> {
+  const lines: SynodClient['streamLines'] = (topic, more = {}) => {
+    const { from = 'earliest', partition, follow = false, timeoutMs = CALL_MS } = more
+    const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
+    return streamLines(brokers, { ...more, path, headers: readHeaders(more), timeoutMs })
+  }
+  return {
     async readBytes(topic, partition, offset, more = {}) {
       const path = `${pathOf(topic)}/partitions/${partition}/records/${offset}`
-      const answer = await send({ method: 'GET', path, headers: readHeaders(more) }, more)
-      return new Uint8Array(await answer.arrayBuffer())
+      const response = await call(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
+      return new Uint8Array(await response.arrayBuffer())
     },
     async readPage(topic, more = {}) {
       const { from, cursor, limit, waitMs } = more
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
       const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, wait })}`
-      const answer = await send({ method: 'GET', path, headers: readHeaders(more) }, more)
-      return (await answer.json()) as RecordPage
+      return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
     },
-    stream(topic, more = {}) {
-      const { from = 'earliest', partition, follow = false, timeoutMs = CALL_MS, signal } = more
-      const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
-      return stream(brokers, { path, headers: readHeaders(more), follow, timeoutMs, signal })
-    },
-    subscribe: (topic, more = {}) =>
-      eachRecord({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    subscribeBatches: (topic, more = {}) =>
-      eachBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    work: (topic, more, handler) =>
-      work({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
-    consumeBatches: (topic, more) =>
-      consumeBatches({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    workBatch: (topic, more, handler) =>
-      workBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
-    async createToken(spec = {}, more = {}) {
-      const answer = await send(
-        { method: 'POST', path: '/v1/tokens', headers: JSON_HEADERS, body: JSON.stringify(spec) },
-        more,
-      )
-      return (await answer.json()) as Token
-    },
-    get,
+    stream: (topic, more = {}) => streamRecords(lines(topic, more), more.signal),
+    streamLines: lines,
+    get: (path, more = {}) => callJson(brokers, { method: 'GET', path }, more),
   }
 }
 

@@ -1,5 +1,6 @@
 import type { AccessOptions } from './access.ts'
 import type { GroupRecord } from './groups/lease.ts'
+import type { NoResponse, SynodProblem } from './problem.ts'
 import type { Receipt } from './records.ts'
 import type { WebSocketConstructor } from './socket.ts'
 
@@ -18,7 +19,19 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined
   /** The maximum number of attempts. 1 disables retries. */
   readonly triesMax?: number | undefined
+  /** The timeout per attempt, plus any long poll. Default: that of the client. */
+  readonly tryMs?: number | undefined
+  /** Asked before each retry, which would follow after `pauseMs`. False ends the call. It cannot cause an unsafe retry. */
+  readonly shouldRetry?: ((error: SynodProblem | NoResponse, pauseMs: number) => boolean) | undefined
   readonly signal?: AbortSignal | undefined
+}
+
+export interface SendOptions extends CallOptions {
+  /**
+   * Whether the request may be sent again after an unknown outcome. Default: if it is a GET or a HEAD, or has an Idempotency-Key
+   * or a Producer-Id. Any request is sent again if it has certainly had no effect.
+   */
+  readonly isRepeatable?: boolean | undefined
 }
 
 export interface ProduceOptions extends CallOptions {
@@ -77,6 +90,8 @@ export interface StreamOptions extends ReadOptions {
   readonly partition?: number | undefined
   /** Keeps the stream open for new records. Default: false. */
   readonly follow?: boolean | undefined
+  /** Awaited when a broker has accepted the request, before the first record. If it throws, the stream ends with that error. */
+  readonly onOpen?: (() => unknown) | undefined
 }
 
 export interface TokenSpec {

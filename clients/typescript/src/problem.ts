@@ -28,9 +28,22 @@ export class SynodProblem extends Error {
   }
 }
 
-/** There was no response. The request may have reached a broker, unless `cause` shows otherwise. */
+/** There was no response. */
 export class NoResponse extends Error {
   override readonly name = 'NoResponse'
+  /** The broker of the last attempt, if there was one. */
+  readonly url: string | undefined
+  /** False only if no attempt got a connection, so that no broker can have executed the request. */
+  readonly mayHaveArrived: boolean
+
+  constructor(
+    message: string,
+    facts: { cause?: unknown; url?: string | undefined; mayHaveArrived?: boolean } = {},
+  ) {
+    super(message, facts)
+    this.url = facts.url
+    this.mayHaveArrived = facts.mayHaveArrived ?? true
+  }
 }
 
 /** Parses an error response from a broker or a proxy. */

@@ -56,6 +56,12 @@ export interface RecordBatch {
   readonly cursor: string
 }
 
+/** A record of a stream, with its JSON exactly as the broker sent it. Long numbers are exact only there. */
+export interface RecordLine {
+  readonly record: SynodRecord
+  readonly line: string
+}
+
 /** A page over all partitions. */
 export interface RecordPage {
   readonly records: readonly SynodRecord[]

@@ -1,27 +1,23 @@
-import type { Brokers } from './brokers.ts'
+import type { BrokerRequest, Brokers } from './brokers.ts'
+import type { StreamOptions } from './options.ts'
 import { isProblem, NoResponse, SynodProblem } from './problem.ts'
-import type { SynodRecord } from './records.ts'
+import type { RecordLine, SynodRecord } from './records.ts'
 
-export interface StreamRequest {
-  /** Starts with '/v1/' and includes the query. */
-  readonly path: string
-  readonly headers: Readonly<Record<string, string>>
-  /** The stream has no end, so reaching one is an error. */
-  readonly follow: boolean
-  /** Applies until the stream starts. */
-  readonly timeoutMs: number
-  /** Ends the iteration. */
-  readonly signal?: AbortSignal | undefined
-}
+/** The timeouts apply until the stream starts. `signal` also ends the iteration. */
+type StreamRequest = Omit<BrokerRequest, 'method' | 'isRepeatable'> & Pick<StreamOptions, 'follow' | 'onOpen'>
+
+/** A broker sends a blank line after 15 s without a record, so one that is silent this long is frozen or cut off. */
+const SILENCE_MS = 45_000
 
 /**
- * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
- * broker, even in the last line, and NoResponse if the connection breaks.
+ * Yields the records of an NDJSON stream in the groups in which they arrive, with backpressure. Throws SynodProblem for an
+ * error from the broker, even in the last line, and NoResponse if the connection breaks.
  */
-export async function* stream(
+export async function* streamLines(
   brokers: Brokers,
   request: StreamRequest,
-): AsyncGenerator<SynodRecord, void, void> {
+): AsyncGenerator<readonly RecordLine[], void, void> {
+  const { follow = false, signal } = request
   const response = await brokers.request({
     ...request,
     method: 'GET',
@@ -29,47 +25,70 @@ export async function* stream(
     bodyForm: 'stream',
   })
   if (response.body === null) return
+  const url = brokers.current
   // Not every browser iterates over a body by itself.
   const reader = response.body.getReader()
-  const onAbort = (): void => void reader.cancel().catch(() => undefined)
-  request.signal?.addEventListener('abort', onAbort)
+  const cancel = (): Promise<void> => reader.cancel().catch(() => undefined)
+  const onAbort = (): void => void cancel()
+  const read = async (): Promise<Uint8Array | undefined> => {
+    const timer = follow ? setTimeout(onAbort, SILENCE_MS) : undefined
+    try {
+      return (await reader.read()).value
+    } catch (cause) {
+      throw new NoResponse('The stream broke.', { cause, url })
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+  signal?.addEventListener('abort', onAbort)
   try {
-    for await (const line of lines(reader)) {
-      if (request.signal?.aborted === true) return
-      const said = JSON.parse(line) as SynodRecord | { readonly problem: unknown }
-      if ('problem' in said && isProblem(said.problem)) throw new SynodProblem(said.problem)
-      yield said as SynodRecord
+    await request.onOpen?.()
+    for await (const lines of linesOf(read, url)) {
+      if (signal?.aborted === true) return
+      const parsed = lines.map((line) => ({
+        record: JSON.parse(line) as SynodRecord & { problem?: unknown },
+        line,
+      }))
+      const problem = parsed.at(-1)?.record.problem
+      if (isProblem(problem)) parsed.pop()
+      if (parsed.length > 0) yield parsed
+      if (isProblem(problem)) throw new SynodProblem(problem)
     }
-    if (request.follow) throw new NoResponse('The stream was closed while following the topic.')
+    if (follow) throw new NoResponse('The stream was closed while following the topic.', { url })
   } catch (error) {
-    if (request.signal?.aborted !== true) throw error
+    if (error instanceof NoResponse) brokers.moveOn(url)
+    if (signal?.aborted !== true) throw error
   } finally {
-    request.signal?.removeEventListener('abort', onAbort)
-    await reader.cancel().catch(() => undefined)
+    signal?.removeEventListener('abort', onAbort)
+    await cancel()
   }
 }
 
-interface ChunkReader {
-  read(): Promise<{ readonly done: boolean; readonly value?: Uint8Array | undefined }>
-}
-
-async function* lines(reader: ChunkReader): AsyncGenerator<string, void, void> {
-  const decoder = new TextDecoder()
-  // A long line comes in many pieces; they are joined once.
-  let pieces: string[] = []
-  for (;;) {
-    const { done, value } = await reader.read().catch((cause: unknown) => {
-      throw new NoResponse('The stream broke.', { cause })
-    })
-    if (done) break
-    const [rest = '', ...more] = decoder.decode(value, { stream: true }).split('\n')
-    pieces.push(rest)
-    for (const piece of more) {
-      const line = pieces.join('')
-      pieces = [piece]
-      if (line !== '') yield line
+export async function* streamRecords(
+  groups: AsyncIterable<readonly RecordLine[]>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<SynodRecord, void, void> {
+  for await (const group of groups) {
+    for (const { record } of group) {
+      if (signal?.aborted === true) return
+      yield record
     }
   }
-  if (pieces.join('') + decoder.decode() !== '')
-    throw new NoResponse('The stream ended in the middle of a line.')
+}
+
+/** The lines that end in each chunk, without the blank ones. */
+async function* linesOf(
+  read: () => Promise<Uint8Array | undefined>,
+  url: string,
+): AsyncGenerator<string[], void, void> {
+  const decoder = new TextDecoder()
+  let unfinished = ''
+  for (let chunk = await read(); chunk !== undefined; chunk = await read()) {
+    const [first = '', ...others] = decoder.decode(chunk, { stream: true }).split('\n')
+    const lines = [unfinished + first, ...others]
+    unfinished = lines.pop() ?? ''
+    yield lines.filter((line) => line !== '')
+  }
+  if (unfinished + decoder.decode() !== '')
+    throw new NoResponse('The stream ended in the middle of a line.', { url })
 }
