@@ -18,6 +18,7 @@ export const ORDER = {
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'replica'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
   'src/api': ['service', 'http'],
+  'src/cli': ['process', 'client', 'dev', ['doctor', 'kubernetes', 'tls', 'transfer', 'worker'], 'commands'],
   console: [
     'snippets',
     'api',

@@ -131,7 +131,7 @@ describe('the house', () => {
       late.filter(
         (path) =>
           ![
-            'src/cli/main.ts',
+            'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',
             'src/cli/commands/unsafe-recover.ts',

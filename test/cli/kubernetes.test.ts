@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { nextStep } from '../../src/cli/kubernetes/next-step.ts'
+import { nextStep } from '../../src/cli/kubernetes/rollout.ts'
 
 /** One text per pod. Its words: old, unready, leaving, dead (in the view of the brokers), needed (by the stop check), fresh, missing. */
 async function stepFor(states: readonly string[], { hasView = true } = {}): Promise<string> {

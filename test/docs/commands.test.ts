@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Command } from 'commander'
-import type { Output } from '../../src/cli/process/output.ts'
+import type { Command } from 'commander'
+import { buildProgram } from '../../src/cli/commands/program.ts'
 import { collectOutput } from '../cli/run-command.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -21,19 +21,8 @@ const MENTION = /(?<![\w/.@:$=-])synod (?!command\b)([a-z][^`'"|;&#()\n]*?)(?=[`
 const OTHER_USE =
   /\b(helm|kubectl|docker|systemctl|journalctl|chown|adduser|addgroup|getent|install|import|sudo -u|_describe)\b[^`]*$/
 
-async function wholeProgram(): Promise<Command> {
-  const program = new Command('synod')
-  const folder = join(import.meta.dirname, '../../src/cli')
-  const files = readdirSync('src/cli', { recursive: true, encoding: 'utf8' }).filter((name) =>
-    /^commands\/.*\.ts$/.test(name),
-  )
-  for (const file of files) {
-    const loaded = (await import(join(folder, file.replace(/ts$/, 'js')))) as {
-      addCommand?(program: Command, output: Output): void
-    }
-    loaded.addCommand?.(program, collectOutput().output)
-  }
-  return program
+function wholeProgram(): Promise<Command> {
+  return buildProgram(['completion'], collectOutput().output)
 }
 
 /** The first word of the text after `synod` that the program does not know. */

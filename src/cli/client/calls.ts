@@ -1,50 +1,85 @@
-import { callJson, type CallOptions } from './errors.ts'
-import { printable } from '../process/output.ts'
+// The calls that several commands make. Errors: those of `ClusterClient`.
+import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
+import { GROUP_STATES } from '../../services/groups/port/status.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { printable } from '../process/text.ts'
+import { dataOf, type ClusterClient } from './cluster-client.ts'
 
-/** The fields of the API's topic that the commands use. */
-export interface TopicJson {
-  readonly name: string
+/** A cluster as one of its brokers sees it. */
+export interface ClusterOverview {
   readonly id: string
-  readonly partitions: readonly PartitionJson[]
-  readonly config: Readonly<Record<string, unknown>>
-  readonly createdAt: string
+  readonly name: string
+  readonly controller: string | undefined
+  readonly featureLevel: number | undefined
+  readonly brokers: readonly Schemas['Broker'][]
 }
 
-export interface PartitionJson {
-  readonly partition: number
-  readonly leader?: string | null
-  readonly replicas: readonly string[]
-  readonly inSync?: readonly string[] | null
-  readonly logStart?: number | null
-  readonly highWatermark?: number | null
-  readonly sizeBytes?: number | null
+export interface GroupName {
+  readonly topic: string
+  readonly name: string
 }
 
-export interface Receipt {
-  readonly partition: number
-  /** Absent for a duplicate whose offset the broker no longer remembers. */
-  readonly offset?: number | null
-  readonly duplicate: boolean
+const STOP_CHECK_MS = 10_000
+
+/** Sends two requests, so the result is not an atomic snapshot. */
+export async function readCluster({ api }: ClusterClient): Promise<ClusterOverview> {
+  const [{ id, name, controller, featureLevel }, { items }] = await Promise.all([
+    dataOf(api.GET('/v1/cluster')),
+    dataOf(api.GET('/v1/brokers')),
+  ])
+  return { id, name, controller, featureLevel, brokers: items }
 }
 
-/** A cluster has at most 20,000 partitions, so no topic list has more pages. */
-const PAGES_MAX = 1_000
-
-interface TopicList {
-  readonly items: readonly { readonly name: string }[]
-  readonly nextPageToken?: string
+/** Names the cluster in a question that must be answered even if the cluster does not. */
+export async function whichCluster(cluster: ClusterClient): Promise<string> {
+  const found = await dataOf(cluster.api.GET('/v1/cluster')).catch(() => undefined)
+  return `the cluster ${found === undefined ? '' : `${printable(found.name)} `}at ${cluster.url}`
 }
 
-export function topicPath(name: string): string {
-  return `v1/topics/${encodeURIComponent(name)}`
+export function checkStop(cluster: ClusterClient, id: number): Promise<Schemas['StopCheck']> {
+  const { api } = cluster.with({ tryMs: STOP_CHECK_MS })
+  return dataOf(api.GET('/v1/brokers/{broker}/stop-check', { params: { path: { broker: String(id) } } }))
 }
 
-export function getTopic(url: string, name: string, options: CallOptions = {}): Promise<TopicJson> {
-  return callJson(url, topicPath(name), options)
+export function stopCheckText(
+  broker: number,
+  { safe, metadata, internalTopics, examples }: Schemas['StopCheck'],
+): string {
+  if (safe) return `Broker ${broker} can stop: no write depends on it.`
+  const parts = [
+    { name: 'the metadata', impact: metadata },
+    { name: 'the internal topics', impact: internalTopics },
+    ...examples.map(({ topic, partition, impact, replicaCount }) => ({
+      name: `${topic}/${partition}${replicaCount < 3 ? ' (fewer than 3 replicas)' : ''}`,
+      impact,
+    })),
+  ]
+  const sentence = (start: string, impact: string): string[] => {
+    const names = parts.filter((part) => part.impact === impact).map(({ name }) => name)
+    return names.length === 0 ? [] : [`${start} ${names.join(', ')}.`]
+  }
+  return [
+    `Broker ${broker} must not stop now.`,
+    ...sentence('Too few replicas would be in sync for', 'stops'),
+    ...sentence('No leader answers for', 'unknown'),
+  ].join(' ')
+}
+
+export function getTopic({ api }: ClusterClient, topic: string): Promise<Schemas['Topic']> {
+  return dataOf(api.GET('/v1/topics/{topic}', { params: { path: { topic } } }))
+}
+
+export async function listTopicNames({ api }: ClusterClient, prefix = ''): Promise<string[]> {
+  const names: string[] = []
+  const filter = { limit: 1_000, ...(prefix === '' ? {} : { prefix }) }
+  const load = (page: object) => dataOf(api.GET('/v1/topics', { params: { query: { ...filter, ...page } } }))
+  for await (const { items } of pages(load)) names.push(...items.map(({ name }) => name))
+  return names
 }
 
 /** Undefined if a partition does not respond. */
-export function recordCount({ partitions }: TopicJson): number | undefined {
+export function recordCount({ partitions }: Schemas['Topic']): number | undefined {
   const count = partitions.reduce(
     (sum, each) => sum + (each.highWatermark ?? NaN) - (each.logStart ?? NaN),
     0,
@@ -52,50 +87,54 @@ export function recordCount({ partitions }: TopicJson): number | undefined {
   return Number.isNaN(count) ? undefined : count
 }
 
-/** Names the cluster in a question that must be answered even if the cluster does not. */
-export async function whichCluster(url: string): Promise<string> {
-  const cluster = await callJson<{ name?: string }>(url, 'v1/cluster').catch(() => undefined)
-  return `the cluster ${cluster?.name === undefined ? '' : `${printable(cluster.name)} `}at ${url}`
+/** Errors: `usage`. A URL resolves `..` even if it is percent-encoded, so such a name would address another resource. */
+export function checkedSegment(name: string): string {
+  if (TOPIC_NAME.test(name)) return name
+  throw new CommandError(EXIT.usage, `'${name}' is not a valid name.`, { hint: TOPIC_NAME_HINT })
 }
 
-export async function listTopicNames(
-  url: string,
-  parameters: Record<string, string>,
-  options: CallOptions = {},
-): Promise<string[]> {
-  const names: string[] = []
-  const query = new URLSearchParams(parameters)
-  for (let page = 0; page < PAGES_MAX; page++) {
-    const { items, nextPageToken } = await callJson<TopicList>(url, `v1/topics?${query.toString()}`, options)
-    names.push(...items.map(({ name }) => name))
-    if (nextPageToken === undefined) break
-    query.set('pageToken', nextPageToken)
-  }
-  return names
+/** The path parameters of a group's operations. Errors: as `checkedSegment`. */
+export function groupPath({ topic, name }: GroupName): { readonly topic: string; readonly group: string } {
+  return { topic: checkedSegment(topic), group: checkedSegment(name) }
+}
+
+export async function getGroup({ api }: ClusterClient, group: GroupName): Promise<Schemas['GroupStatus']> {
+  return dataOf(api.GET('/v1/topics/{topic}/groups/{group}', { params: { path: groupPath(group) } }))
+}
+
+/** A newer broker may name a state that this version does not know. */
+export function groupStateText({ state }: Schemas['GroupVerdict']): string {
+  return GROUP_STATES[state]?.title ?? state
 }
 
 /** Resolves a position such as `latest` or `time:…` to an offset. */
 export async function resolveOffset(
-  url: string,
-  topic: string,
-  partition: number,
-  query: { readonly at: string; readonly linearizable?: string },
+  { api }: ClusterClient,
+  path: { readonly topic: string; readonly partition: number },
+  query: { readonly at: string; readonly linearizable?: 'true' | 'false' },
 ): Promise<number> {
-  const path = `${topicPath(topic)}/partitions/${partition}/offsets?${new URLSearchParams(query).toString()}`
-  return (await callJson<{ offset: number }>(url, path)).offset
+  const params = { path, query }
+  return (await dataOf(api.GET('/v1/topics/{topic}/partitions/{partition}/offsets', { params }))).offset!
 }
 
-/** Each record is JSON source text, so that its value is sent byte for byte. */
+/** Streams are opened by name and offset, which refer to other records after the topic is deleted and created again. */
+export async function checkSameTopic(
+  cluster: ClusterClient,
+  { name, id }: Schemas['Topic'],
+  hint: string,
+): Promise<void> {
+  if ((await getTopic(cluster, name)).id === id) return
+  throw new CommandError(EXIT.refused, `The topic ${name} was deleted and created again.`, { hint })
+}
+
+/** Each record is JSON source text, so that its value is sent byte for byte. `headers` make the request safe to repeat. */
 export async function postBatch(
-  url: string,
+  { api }: ClusterClient,
   topic: string,
   records: readonly string[],
   headers: Readonly<Record<string, string>>,
-): Promise<readonly Receipt[]> {
-  const { results } = await callJson<{ results: readonly Receipt[] }>(url, `${topicPath(topic)}/batches`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
-    body: `{"records":[${records.join(',')}]}`,
-  })
-  return results
+): Promise<readonly Schemas['Receipt'][]> {
+  const source = { body: { records: [] }, bodySerializer: () => `{"records":[${records.join(',')}]}` }
+  const call = api.POST('/v1/topics/{topic}/batches', { params: { path: { topic } }, headers, ...source })
+  return (await dataOf(call)).results
 }

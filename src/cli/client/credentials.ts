@@ -1,18 +1,20 @@
 import { readFileSync } from 'node:fs'
+import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
+import { parseCertificates, pemOf, trustAnchors } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 
-/** A process talks to one cluster, so its credentials are chosen once and not passed to every call. */
-let source: () => string | undefined = keyFromEnvironment
-
-/** The key or token for the next request. */
-export function credential(): string | undefined {
-  return source()
+/** What this process shows to brokers, and which of them it trusts. Both are read when they are needed. Errors: `usage`. */
+export interface ClientCredentials {
+  /** The key or token for the next request. */
+  readonly key: () => string | undefined
+  /** Undefined for the defaults of Node. */
+  readonly tls: () => ConnectionOptions | undefined
 }
 
-/** Replaces SYNOD_KEY and SYNOD_KEY_FILE. `next` is called for each request. */
-export function useCredential(next: () => string | undefined): void {
-  source = next
-}
+export const FROM_ENVIRONMENT: ClientCredentials = { key: keyFromEnvironment, tls: tlsFromEnvironment }
+
+/** For plain HTTP on this machine. The variables may belong to another cluster. */
+export const NO_CREDENTIALS: ClientCredentials = { key: () => undefined, tls: () => undefined }
 
 /** There is no flag for the key, because every local user can read a command line. The file may change at any time. */
 export function keyFromEnvironment(): string | undefined {
@@ -45,4 +47,30 @@ export function readNamedFile(setting: string, file: string): string {
 /** A URL that the cluster names must not take credentials from HTTPS to plain HTTP. */
 export function isDowngrade(givenUrl: string, discoveredUrl: string): boolean {
   return /^https:/i.test(givenUrl) && !/^https:/i.test(discoveredUrl)
+}
+
+/** SYNOD_CA_FILE replaces the public CAs, like `curl --cacert`. */
+function tlsFromEnvironment(): ConnectionOptions | undefined {
+  const file = variable('SYNOD_CA_FILE')
+  return file === undefined ? undefined : readPem('SYNOD_CA_FILE', file, trustAnchors)
+}
+
+/** Also accepts the chain in a broker's certificate file, and that broker under any name, such as localhost. */
+export function trustingBroker(certFile: string): ConnectionOptions {
+  const chain = readPem('public.tls.certFile', certFile, parseCertificates)
+  return {
+    ca: [pemOf(chain), tlsFromEnvironment()?.ca ?? rootCertificates].flat(),
+    allowPartialTrustChain: true,
+    checkServerIdentity: (host, peer) =>
+      chain.some(({ raw }) => raw.equals(peer.raw)) ? undefined : checkServerIdentity(host, peer),
+  }
+}
+
+function readPem<T>(setting: string, file: string, parse: (pem: string) => T): T {
+  const text = readNamedFile(setting, file)
+  try {
+    return parse(text)
+  } catch (error) {
+    throw new CommandError(EXIT.usage, `${setting} ${file} cannot be used: ${messageOf(error)}.`)
+  }
 }

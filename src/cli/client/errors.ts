@@ -1,176 +1,133 @@
+// Turns the errors of the client library into messages, hints and exit codes.
+import { NoResponse, SynodProblem, type Problem } from '../../../clients/typescript/src/client.ts'
+import { reasonOf } from '../../../clients/typescript/src/reachability.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
-import { credential } from './credentials.ts'
-import { fetchTrust, handshakeError } from '../access/trust.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
-
-/** Any broker accepts any request, so one URL is enough. */
-export const DEFAULT_URL = 'http://127.0.0.1:8080'
-
-/** The URL at which this machine reaches a listen address. */
-export function localUrl({ host, port }: { readonly host: string; readonly port: number }): string {
-  const local = host === '0.0.0.0' || host === '::' ? 'localhost' : host
-  return `http://${local.includes(':') ? `[${local}]` : local}:${port}`
-}
-
-/** Like `localUrl`, for the public listener in a broker's settings. */
-export function listenerUrl(
-  listener: Parameters<typeof localUrl>[0] & { readonly tls: { readonly certFile?: string | undefined } },
-): string {
-  return localUrl(listener).replace(/^http/, listener.tls.certFile === undefined ? 'http' : 'https')
-}
-
-/** `path` has no leading slash. `baseUrl` may end with one. */
-export function addressOf(baseUrl: string, path: string): URL {
-  return new URL(path, baseUrl.replace(/\/*$/, '/'))
-}
-
-/** The part of an RFC 9457 problem that commands show. */
-export interface Problem {
-  readonly title?: string
-  readonly detail?: string
-  readonly hint?: string
-  readonly code?: string
-  readonly retryable?: boolean
-  readonly sideEffects?: 'none' | 'possible'
-  readonly retryAfterMs?: number
-  /** With 'forbidden' and 'unauthenticated': the missing grants. */
-  readonly scope?: string
-  /** With 'sequence-gap'. */
-  readonly expectedSeq?: number
-}
+import { variable } from './credentials.ts'
 
 /** An error response from the cluster. */
 export class ProblemError extends CommandError {
-  readonly status: number
   readonly problem: Problem
 
-  constructor(status: number, problem: Problem) {
-    const sentence = problem.detail ?? problem.title ?? `The cluster responded with status ${status}.`
-    super(problem.retryable === true ? EXIT.tryAgain : EXIT.refused, sentence, { hint: hintOf(problem) })
-    this.status = status
+  constructor(problem: Problem) {
+    const { code, status, detail, retryable } = problem
+    const sentence =
+      code === 'unexpected-response' ? `The response has status ${status} and is not from Synod.` : detail
+    super(retryable ? EXIT.tryAgain : EXIT.refused, sentence, { hint: hintOf(problem) })
     this.problem = problem
   }
 }
 
+/** No broker sent a complete response. */
+export class UnreachableError extends CommandError {
+  /** False if no connection was established. */
+  readonly mayHaveArrived: boolean
+
+  /** `failures` are those of the last attempts, the latest at the end. */
+  constructor(failures: readonly NoResponse[]) {
+    const last = failures.at(-1)!
+    const reasons = new Map(failures.map((each) => [each.url, silenceReason(each)]))
+    const places = [...reasons].map(([url, reason]) => `${url}: ${reason}`).join('; ')
+    super(EXIT.unavailable, `No broker responds at ${places}.`, { hint: silenceHint(last), cause: last })
+    this.mayHaveArrived = last.mayHaveArrived
+  }
+}
+
+/** The error of a call whose last attempt failed with `error`, after the `earlier` ones. Other errors are returned as they are. */
+export function explainFailure(
+  error: unknown,
+  earlier: readonly (SynodProblem | NoResponse)[] = [],
+): unknown {
+  if (error instanceof SynodProblem) return new ProblemError(error.problem)
+  if (!(error instanceof NoResponse)) return error
+  // A broker's reason says more than the silence of the next one.
+  const rejection = earlier.findLast((each) => each instanceof SynodProblem)
+  if (rejection !== undefined && !error.mayHaveArrived) return new ProblemError(rejection.problem)
+  const failures = [...earlier.filter((each) => each instanceof NoResponse), error]
+  const handshakes = failures.map((each) => handshakeError(each.url ?? '', each))
+  return handshakes.includes(undefined) || error.mayHaveArrived
+    ? new UnreachableError(failures)
+    : handshakes[0]
+}
+
+export function isProblemWith(error: unknown, ...codes: readonly string[]): error is ProblemError {
+  return error instanceof ProblemError && codes.includes(error.problem.code)
+}
+
 export function isUnauthenticated(error: unknown): boolean {
-  return (
-    error instanceof ProblemError && ['unauthenticated', 'token-expired'].includes(error.problem.code ?? '')
-  )
+  return isProblemWith(error, 'unauthenticated', 'token-expired')
+}
+
+/** Whether an idempotent request may succeed when it is repeated. */
+export function isTransient(error: unknown): error is CommandError {
+  if (error instanceof UnreachableError || isProblemWith(error, 'outcome-unknown')) return true
+  return error instanceof CommandError && error.exitCode === EXIT.tryAgain
+}
+
+/** Whether the failed request may have been executed. */
+export function isOutcomeUnknown(error: unknown): error is CommandError {
+  if (error instanceof UnreachableError) return error.mayHaveArrived
+  return error instanceof ProblemError && error.problem.sideEffects === 'possible'
+}
+
+/** The broker's hints name HTTP calls. This replaces them, by error code. */
+export function withHint(error: unknown, hints: Readonly<Record<string, string>>): unknown {
+  if (!(error instanceof ProblemError)) return error
+  return new ProblemError({ ...error.problem, hint: hints[error.problem.code] ?? error.problem.hint })
 }
 
 /** The broker's general hints about access are written for HTTP clients. */
-function hintOf({ code, scope = '', hint, retryAfterMs = 1_000 }: Problem): string | undefined {
-  if (code === 'forbidden' && scope !== '' && hint?.includes('synod issuer') !== true)
+function hintOf({ code, scope, hint, retryAfterMs = 1_000 }: Problem): string {
+  if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && !hint.includes('synod issuer'))
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
   if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
-  if (code === 'unauthenticated' && hint?.includes('Authorization') === true)
+  if (code === 'unauthenticated' && hint.includes('Authorization'))
     return 'Set SYNOD_KEY to a key, or SYNOD_KEY_FILE to a file that holds one. `synod key create` creates keys.'
   return hint
 }
 
-/** No complete response arrived. The request may have been executed. */
-export class NoResponseError extends CommandError {
-  /** False if no connection was established. */
-  readonly mayHaveArrived: boolean
-
-  constructor(url: string, cause: unknown) {
-    super(EXIT.unavailable, `No broker responds at ${url}: ${reasonOf(cause)}.`, {
-      hint: silenceHint(url, cause),
-      cause,
-    })
-    this.mayHaveArrived = !['ECONNREFUSED', 'ENOTFOUND'].includes(
-      codeOf(cause instanceof Error ? cause.cause : undefined),
-    )
-  }
+function silenceReason({ cause }: NoResponse): string {
+  return cause === undefined ? 'the stream ended early' : reasonOf(cause)
 }
 
-export interface CallOptions {
-  readonly method?: string
-  readonly body?: string | Uint8Array<ArrayBuffer>
-  /** Sent instead of `body`, with the JSON content type. */
-  readonly json?: unknown
-  readonly headers?: Readonly<Record<string, string>>
-  readonly signal?: AbortSignal | undefined
-  /** There is no timeout by default. */
-  readonly timeoutMs?: number
-}
-
-/** `fetch` with the credentials and the trusted CAs of this process. */
-export function fetchFromBroker(url: string | URL, init: RequestInit = {}): Promise<Response> {
-  const headers = new Headers(init.headers)
-  const key = credential()
-  if (key !== undefined) headers.set('authorization', `Bearer ${key}`)
-  return fetch(url, { ...init, headers, ...fetchTrust() })
-}
-
-/**
- * Sends one request. The caller reads the body. Throws `ProblemError` for an error response and `NoResponseError` if
- * there is no response. An abort through `signal` is rethrown unchanged.
- */
-export async function call(baseUrl: string, path: string, options: CallOptions = {}): Promise<Response> {
-  const signals = [
-    options.signal,
-    options.timeoutMs === undefined ? undefined : AbortSignal.timeout(options.timeoutMs),
-  ]
-  const present = signals.filter((signal) => signal !== undefined)
-  const isJson = options.json !== undefined
-  let response: Response
-  try {
-    response = await fetchFromBroker(addressOf(baseUrl, path), {
-      method: options.method ?? 'GET',
-      body: isJson ? JSON.stringify(options.json) : (options.body ?? null),
-      headers: { ...(isJson ? { 'content-type': 'application/json' } : {}), ...options.headers },
-      ...(present.length === 0 ? {} : { signal: AbortSignal.any(present) }),
-    })
-  } catch (error) {
-    if (options.signal?.aborted === true || error instanceof CommandError) throw error
-    throw handshakeError(baseUrl, error) ?? new NoResponseError(baseUrl, error)
-  }
-  if (!response.ok) throw new ProblemError(response.status, await problemOf(response))
-  return response
-}
-
-/** Like `call`, but parses the JSON body. Its type is not validated. */
-export async function callJson<Answer>(
-  baseUrl: string,
-  path: string,
-  options: CallOptions = {},
-): Promise<Answer> {
-  const response = await call(baseUrl, path, options)
-  try {
-    return (await response.json()) as Answer
-  } catch (error) {
-    if (options.signal?.aborted === true) throw error
-    throw new NoResponseError(baseUrl, error)
-  }
-}
-
-async function problemOf(response: Response): Promise<Problem> {
-  try {
-    const body: unknown = JSON.parse(await response.text())
-    return typeof body === 'object' && body !== null ? body : {}
-  } catch {
-    // The response is truncated or comes from another server, so only the status is known.
-    return { title: `The response has status ${response.status} and is not from Synod.` }
-  }
-}
-
-function silenceHint(url: string, cause: unknown): string {
-  if (!isLoopbackUrl(url))
+function silenceHint(failure: NoResponse): string {
+  if (!isLoopbackUrl(failure.url ?? ''))
     return 'Check that the broker runs and that its port is open, or choose another broker with --url.'
-  return reasonOf(cause) === 'timed out'
+  return silenceReason(failure) === 'timed out'
     ? 'A process listens there, but it is paused or overloaded. Check it, or choose another broker with --url.'
     : 'Start the broker (`synod dev` runs a local cluster), or choose another broker with --url or SYNOD_URL.'
 }
 
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  if (error.name === 'TimeoutError') return 'timed out'
-  const { cause } = error
+/** Explains a failed TLS handshake, which no retry can fix. Undefined for other failures. */
+export function handshakeError(url: string, error: unknown): CommandError | undefined {
+  const cause = innermost(error)
   const code = codeOf(cause)
-  if (code === 'ECONNREFUSED') return 'connection refused'
-  if (code === 'ENOTFOUND') return 'unknown host'
-  return cause instanceof Error && cause.message !== '' ? cause.message : code || error.message
+  const failed = (sentence: string, hint: string) =>
+    new CommandError(EXIT.unavailable, sentence, { hint, cause })
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG')
+    return failed(`${url} does not use TLS.`, 'Use http://, or set public.tls on the broker.')
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    const names = (cause as { cert?: { subjectaltname?: string } }).cert?.subjectaltname ?? 'other names'
+    return failed(
+      `The certificate of ${url} is valid only for ${names.replaceAll(/(?:DNS|IP Address):/g, '')}.`,
+      'Use one of these names in --url, or give the broker a certificate for this one.',
+    )
+  }
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
+    return failed(
+      `The certificate of ${url} ${code === 'CERT_HAS_EXPIRED' ? 'has expired' : 'is not valid yet'}.`,
+      'Check the clock of this machine, and renew the certificate.',
+    )
+  if (!/^(UNABLE_TO_|CERT_|INVALID_CA|INVALID_PURPOSE)|SELF_SIGNED/.test(code)) return undefined
+  const file = variable('SYNOD_CA_FILE')
+  return failed(
+    `The certificate of ${url} is not signed by ${file === undefined ? 'a public CA' : `a CA in ${file}`}.`,
+    'Set SYNOD_CA_FILE to the certificate of the cluster’s CA, such as ca.pem of `synod tls init`.',
+  )
+}
+
+function innermost(error: unknown): unknown {
+  return error instanceof Error && error.cause !== undefined ? innermost(error.cause) : error
 }

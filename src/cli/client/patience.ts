@@ -1,32 +1,62 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { backoffMs } from '../../../clients/typescript/src/brokers.ts'
 import { keyFromEnvironment } from './credentials.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
-import { isUnauthenticated, NoResponseError, ProblemError } from './errors.ts'
-import type { Output } from '../process/output.ts'
+import { isProblemWith, isTransient, isUnauthenticated, UnreachableError } from './errors.ts'
 
-const BACKOFF_MS = { first: 100, max: 2_000 }
+/** How long to continue after transient failures. */
+export interface RetryPolicy {
+  /** Counted from the start, or from the last progress. */
+  readonly seconds: number
+  /** Gets the reason for the wait. */
+  readonly note: (text: string) => void
+}
+
 /** A limit that holds this long will not lift by itself, so even an endless retry ends. */
 const RATE_LIMITED_SECONDS_MAX = 60
 
+/** Decides when to give up, and tells the user why the command waits. */
+export class Patience {
+  readonly #policy: RetryPolicy
+  readonly #sinceMs = performance.now()
+  #limitedSinceMs: number | undefined
+  #reported: string | undefined
+
+  constructor(policy: RetryPolicy) {
+    this.#policy = policy
+  }
+
+  /** Whether another attempt should follow this error after `pauseMs`. */
+  allows(error: unknown, pauseMs: number): boolean {
+    const { seconds, note } = this.#policy
+    const isEndless = seconds === Infinity
+    const nowMs = performance.now()
+    this.#limitedSinceMs = isProblemWith(error, 'rate-limited') ? (this.#limitedSinceMs ?? nowMs) : undefined
+    const endMs = isEndless
+      ? (this.#limitedSinceMs ?? Infinity) + RATE_LIMITED_SECONDS_MAX * 1_000
+      : this.#sinceMs + seconds * 1_000
+    if (!isTransient(error) || nowMs + pauseMs >= endMs) return false
+    // Without a deadline the error is never thrown, so every new reason is printed.
+    if (error.message !== this.#reported && (isEndless || error instanceof UnreachableError)) {
+      note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
+      this.#reported = error.message
+    }
+    return true
+  }
+}
+
 /**
- * Retries transient failures with exponential backoff. `attempt` must be idempotent, because a request without a
- * response may have been executed. Gives up after `seconds` without success or a call of `onProgress`.
+ * For work that is more than one request, which the client cannot retry: reading a stream to its end, or waiting for a condition.
+ * `attempt` must be safe to repeat. Its call of `onProgress` restarts the time.
  */
-export async function retryFor<Result>(
-  seconds: number,
-  output: Pick<Output, 'note'>,
+export async function keepTrying<Result>(
+  policy: RetryPolicy,
   attempt: (onProgress: () => void) => Promise<Result>,
 ): Promise<Result> {
-  const isEndless = seconds === Infinity
-  let progressAtMs = performance.now()
-  let backoffMs = BACKOFF_MS.first
-  let reported: string | undefined
-  let limitedAtMs: number | undefined
+  let patience = new Patience(policy)
+  let failureCount = 0
   const onProgress = (): void => {
-    progressAtMs = performance.now()
-    backoffMs = BACKOFF_MS.first
-    reported = undefined
-    limitedAtMs = undefined
+    patience = new Patience(policy)
+    failureCount = 0
   }
   for (;;) {
     const key = keyFromEnvironment()
@@ -35,32 +65,10 @@ export async function retryFor<Result>(
     } catch (error) {
       // A stream ends when its credentials do, and SYNOD_KEY_FILE may already hold their successor.
       if (isUnauthenticated(error) && keyFromEnvironment() !== key) continue
-      const { code, retryAfterMs = 0 } = error instanceof ProblemError ? error.problem : {}
-      const isLimited = code === 'rate-limited'
-      const pauseMs = isLimited ? Math.max(backoffMs, retryAfterMs) : backoffMs
-      limitedAtMs = isLimited ? (limitedAtMs ?? performance.now()) : undefined
-      const resumeAtMs = performance.now() + pauseMs
-      if (!isTransient(error) || resumeAtMs - progressAtMs >= seconds * 1_000) throw error
-      if (isEndless && resumeAtMs - (limitedAtMs ?? Infinity) >= RATE_LIMITED_SECONDS_MAX * 1_000) throw error
-      // Without a deadline the error is never thrown, so every new reason is printed.
-      if (error.message !== reported && (isEndless || error instanceof NoResponseError)) {
-        output.note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
-        reported = error.message
-      }
+      const askedMs = isProblemWith(error, 'rate-limited') ? error.problem.retryAfterMs : undefined
+      const pauseMs = Math.max(backoffMs(++failureCount), askedMs ?? 0)
+      if (!patience.allows(error, pauseMs)) throw error
       await delay(pauseMs)
     }
-    backoffMs = Math.min(backoffMs * 2, BACKOFF_MS.max)
   }
-}
-
-/** Whether an idempotent request may succeed when it is repeated. */
-export function isTransient(error: unknown): error is CommandError {
-  if (error instanceof NoResponseError || isOutcomeUnknown(error)) return true
-  return error instanceof CommandError && error.exitCode === EXIT.tryAgain
-}
-
-/** Whether the failed request may have been executed. */
-export function isOutcomeUnknown(error: unknown): boolean {
-  if (error instanceof NoResponseError) return error.mayHaveArrived
-  return error instanceof ProblemError && error.problem.sideEffects === 'possible'
 }

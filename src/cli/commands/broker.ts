@@ -1,23 +1,15 @@
 import type { Command } from 'commander'
-import { withAdminOptions } from './options.ts'
+import { checkStop, stopCheckText } from '../client/calls.ts'
+import { dataOf } from '../client/cluster-client.ts'
+import { keepTrying } from '../client/patience.ts'
+import { wholeNumber } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { call, callJson } from '../client/errors.ts'
-import { bytesText, table, type Output } from '../process/output.ts'
-import { retryFor } from '../client/patience.ts'
-import { checkStop, stopCheckText } from '../stop-check.ts'
-import { wholeNumber, type ClientOptions } from '../process/arguments.ts'
-import type { BrokerJson } from './cluster.ts'
-import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
+import type { Output } from '../process/output.ts'
+import { bytesText, table } from '../process/text.ts'
+import { waitFor, type WaitOptions } from './operation.ts'
+import { withAdminOptions, type ClientOptions } from './options.ts'
 
-interface BrokerDetails extends BrokerJson {
-  readonly membership: string
-  readonly failureDomain: string
-  readonly replicaCount: number
-  readonly diskFreeBytes?: number
-  readonly lag?: { readonly slots: number; readonly ms: number }
-}
-
-export function addCommand(program: Command, output: Output): void {
+export function addBroker(program: Command, output: Output): void {
   const broker = program.command('broker').description('list, drain and remove brokers')
 
   withAdminOptions(broker.command('list').description('list the brokers and their load')).action(
@@ -30,7 +22,9 @@ export function addCommand(program: Command, output: Output): void {
       .argument('<broker>', 'broker id', wholeNumber)
       .option('--wait', 'wait until they would'),
   ).action((id: number, options: WaitOptions) =>
-    retryFor(options.wait === true ? Infinity : 0, output, () => stopCheck(id, options, output)),
+    keepTrying({ seconds: options.wait === true ? Infinity : 0, note: output.note }, () =>
+      stopCheck(id, options, output),
+    ),
   )
   withAdminOptions(
     broker
@@ -51,7 +45,7 @@ export function addCommand(program: Command, output: Output): void {
 }
 
 async function list(options: ClientOptions, output: Output): Promise<void> {
-  const { items } = await callJson<{ items: readonly BrokerDetails[] }>(options.url, 'v1/brokers')
+  const { items } = await dataOf(options.cluster.api.GET('/v1/brokers'))
   if (options.json === true) return output.line(JSON.stringify(items))
   const rows = items.map((broker) => [
     broker.id,
@@ -68,17 +62,18 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
   output.line(table(header, rows))
 }
 
-async function stopCheck(id: number, { url, json, wait }: WaitOptions, output: Output): Promise<void> {
-  const check = await checkStop(url, id)
+async function stopCheck(id: number, { cluster, json, wait }: WaitOptions, output: Output): Promise<void> {
+  const check = await checkStop(cluster, id)
   if (json === true && (check.safe || wait !== true)) output.line(JSON.stringify(check))
   if (!check.safe) throw new CommandError(EXIT.tryAgain, stopCheckText(id, check))
   if (json !== true) output.line(stopCheckText(id, check))
 }
 
 async function drain(id: number, options: WaitOptions & { undo?: boolean }, output: Output): Promise<void> {
-  const path = `v1/brokers/${id}/drain`
+  const { api } = options.cluster
+  const params = { path: { broker: String(id) } }
   if (options.undo === true) {
-    await call(options.url, path, { method: 'DELETE' })
+    await api.DELETE('/v1/brokers/{broker}/drain', { params })
     output.line(
       options.json === true
         ? JSON.stringify({ broker: String(id), membership: 'active' })
@@ -86,10 +81,13 @@ async function drain(id: number, options: WaitOptions & { undo?: boolean }, outp
     )
     return
   }
-  await waitFor(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
+  await waitFor(await dataOf(api.POST('/v1/brokers/{broker}/drain', { params })), options, output)
 }
 
 async function remove(id: number, options: WaitOptions & { force?: boolean }, output: Output): Promise<void> {
-  const path = `v1/brokers/${id}${options.force === true ? '?force=true' : ''}`
-  await waitFor(await callJson<OperationJson>(options.url, path, { method: 'DELETE' }), options, output)
+  const params = {
+    path: { broker: String(id) },
+    query: options.force === true ? { force: 'true' as const } : {},
+  }
+  await waitFor(await dataOf(options.cluster.api.DELETE('/v1/brokers/{broker}', { params })), options, output)
 }

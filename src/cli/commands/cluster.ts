@@ -1,84 +1,57 @@
 import type { Command } from 'commander'
-import type { RecoveryJson } from '../../services/metadata/port/operation.ts'
-import { withAdminFlags, withAdminOptions } from './options.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { readCluster, type ClusterOverview } from '../client/calls.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
+import { wholeNumber } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { call, callJson, type CallOptions } from '../client/errors.ts'
-import { table, type Output } from '../process/output.ts'
-import { recoveryText } from '../recovery-text.ts'
-import { wholeNumber, type ClientOptions } from '../process/arguments.ts'
-import { waitFor, type OperationJson } from './operation.ts'
-
-export interface BrokerJson {
-  readonly id: string
-  readonly url: string
-  readonly state: string
-  readonly version?: string
-  readonly featureLevelMax?: number
-  readonly leaderCount: number
-  readonly disk?: string
-}
-
-/** A cluster as one of its brokers sees it. */
-export interface ClusterJson {
-  readonly id: string
-  readonly name?: string | undefined
-  readonly controller: string | undefined
-  readonly featureLevel?: number | undefined
-  readonly brokers: readonly BrokerJson[]
-}
+import type { Output } from '../process/output.ts'
+import { shellWord, table } from '../process/text.ts'
+import { waitFor } from './operation.ts'
+import { withAdminFlags, withAdminOptions, type ClientOptions } from './options.ts'
 
 export interface RecoveryOptions {
   readonly lost?: readonly number[]
   readonly yesLoseData?: boolean
 }
 
-interface MoveJson {
-  readonly topic: string
-  readonly partition: number
-  readonly from: readonly string[]
-  readonly to: readonly string[]
-}
+type RecoveredCopy = NonNullable<Schemas['Recovery']['metadata']>
 
 /** A recovery responds only when it has ended, and it retries each of its steps for a while. */
 const RECOVERY_TIMEOUT_MS = 300_000
 
-export function addCommand(program: Command, output: Output): void {
+export function addCluster(program: Command, output: Output): void {
   const command = withAdminOptions(
     program.command('cluster').description('show the brokers and the controller'),
   )
-  const show = async (text: (cluster: ClusterJson) => string) => {
-    const { url, json } = command.opts<ClientOptions>()
-    const cluster = await readCluster(url)
-    output.line(json === true ? JSON.stringify(cluster) : text(cluster))
+  const options = () => command.opts<ClientOptions>()
+  const show = async (text: (cluster: ClusterOverview) => string) => {
+    const { cluster, json } = options()
+    const overview = await readCluster(cluster)
+    output.line(json === true ? JSON.stringify(overview) : text(overview))
   }
   command.action(() => show(clusterText))
   withAdminFlags(command.command('rename'))
     .description('set the name that the console shows on every page')
     .argument('<name>', 'such as prod-eu')
     .action(async (name: string) => {
-      await call(command.opts<ClientOptions>().url, 'v1/cluster', { method: 'PATCH', json: { name } })
+      await options().cluster.api.PATCH('/v1/cluster', { body: { name } })
       await show(() => `The cluster is now called ${name}.`)
     })
   withAdminFlags(command.command('upgrade'))
     .description('show the progress of an upgrade')
     .option('--finish', 'raise the feature level now; brokers cannot be downgraded afterwards')
     .action(async ({ finish }: { finish?: boolean }) => {
-      if (finish === true)
-        await call(command.opts<ClientOptions>().url, 'v1/cluster/upgrade', { method: 'POST' })
+      if (finish === true) await options().cluster.api.POST('/v1/cluster/upgrade')
       await show(upgradeText)
     })
   withAdminFlags(command.command('rebalance'))
     .description('spread replicas and leaders evenly, for example over a new broker')
     .option('--dry-run', 'only show what would move')
     .option('--wait', 'wait until all replicas have moved')
-    .action((own: { dryRun?: boolean; wait?: boolean }) =>
-      rebalance({ ...own, ...command.opts<ClientOptions>() }, output),
-    )
+    .action((own: { dryRun?: boolean; wait?: boolean }) => rebalance({ ...own, ...options() }, output))
   withRecoveryOptions(withAdminFlags(command.command('recover')))
     .description('recover the partitions whose majority is permanently lost; by default, only show them')
-    .action((own: RecoveryOptions) =>
-      recover({ ...own, ...command.opts<ClientOptions>() }, sameBroker(command), output),
-    )
+    .action((own: RecoveryOptions) => recover({ ...own, ...options() }, sameBroker(command), output))
 }
 
 /** The user's options that chose the broker. A suggested command without them could reach another cluster. */
@@ -87,10 +60,6 @@ function sameBroker(command: Command): string {
     .filter((name) => command.getOptionValueSource(name) === 'cli')
     .map((name) => ` --${name} ${shellWord(String(command.getOptionValue(name)))}`)
     .join('')
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
 export function withRecoveryOptions(command: Command): Command {
@@ -102,7 +71,7 @@ export function withRecoveryOptions(command: Command): Command {
 }
 
 async function recover(
-  { url, json, lost, yesLoseData }: RecoveryOptions & ClientOptions,
+  { cluster, json, lost, yesLoseData }: RecoveryOptions & ClientOptions,
   brokerOptions: string,
   output: Output,
 ): Promise<void> {
@@ -110,11 +79,9 @@ async function recover(
     throw new CommandError(EXIT.usage, 'Name the lost brokers with --lost.', {
       hint: '`synod cluster recover` lists them, and changes nothing.',
     })
-  const recovery = await callJson<RecoveryJson>(url, 'v1/cluster/recovery', {
-    method: 'POST',
-    json: { dryRun: yesLoseData !== true, lost: lost?.map(String) },
-    timeoutMs: RECOVERY_TIMEOUT_MS,
-  })
+  const { api } = cluster.with({ tryMs: RECOVERY_TIMEOUT_MS })
+  const body = given({ dryRun: yesLoseData !== true, lost: lost?.map(String) })
+  const recovery = await dataOf(api.POST('/v1/cluster/recovery', { body }))
   const confirm = `synod cluster recover${brokerOptions}`
   output.line(json === true ? JSON.stringify(recovery) : recoveryText(recovery, confirm))
 }
@@ -123,14 +90,14 @@ async function rebalance(
   options: ClientOptions & { readonly dryRun?: boolean; readonly wait?: boolean },
   output: Output,
 ): Promise<void> {
-  const path = 'v1/cluster/rebalance'
+  const { api } = options.cluster
   if (options.dryRun !== true)
-    return waitFor(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
-  const { moves } = await callJson<{ moves: readonly MoveJson[] }>(options.url, path)
+    return waitFor(await dataOf(api.POST('/v1/cluster/rebalance')), options, output)
+  const { moves } = await dataOf(api.GET('/v1/cluster/rebalance'))
   output.line(options.json === true ? JSON.stringify(moves) : movesText(moves))
 }
 
-function movesText(moves: readonly MoveJson[]): string {
+function movesText(moves: Schemas['RebalancePlan']['moves']): string {
   if (moves.length === 0) return 'The cluster is balanced.'
   const copyCount = moves.flatMap(({ from, to }) => to.filter((broker) => !from.includes(broker))).length
   const leaderCount = moves.filter(({ from, to }) => from[0] !== to[0]).length
@@ -143,31 +110,12 @@ function movesText(moves: readonly MoveJson[]): string {
   return `${table(['partition', 'now', 'afterwards'], rows)}\n${summary}`
 }
 
-function upgradeText({ featureLevel, brokers }: ClusterJson): string {
-  const rows = brokers.map(({ id, version = '', featureLevelMax }) => [id, version, String(featureLevelMax)])
+function upgradeText({ featureLevel, brokers }: ClusterOverview): string {
+  const rows = brokers.map(({ id, version, featureLevelMax }) => [id, version, String(featureLevelMax)])
   return `feature level ${featureLevel}\n${table(['broker', 'version', 'highest level'], rows)}`
 }
 
-/** Sends two requests to the same broker, so the result is not an atomic snapshot. */
-export async function readCluster(url: string, options: CallOptions = {}): Promise<ClusterJson> {
-  const [cluster, brokers] = await Promise.all([
-    callJson<{ id: string; name?: string; controller?: string | null; featureLevel?: number }>(
-      url,
-      'v1/cluster',
-      options,
-    ),
-    callJson<{ items: readonly BrokerJson[] }>(url, 'v1/brokers', options),
-  ])
-  return {
-    id: cluster.id,
-    name: cluster.name,
-    controller: cluster.controller ?? undefined,
-    featureLevel: cluster.featureLevel,
-    brokers: brokers.items,
-  }
-}
-
-function clusterText(cluster: ClusterJson): string {
+function clusterText(cluster: ClusterOverview): string {
   const rows = cluster.brokers.map((broker) => [
     broker.id,
     broker.url,
@@ -175,10 +123,60 @@ function clusterText(cluster: ClusterJson): string {
     broker.disk ?? '?',
     String(broker.leaderCount),
     broker.id === cluster.controller ? 'controller' : '',
-    broker.version ?? '',
+    broker.version,
   ])
   const level = cluster.featureLevel === undefined ? '' : `, feature level ${cluster.featureLevel}`
   const controller = cluster.controller === undefined ? ', no controller' : ''
-  const name = cluster.name === undefined ? '' : `, named ${cluster.name}`
-  return `cluster ${cluster.id}${name}${level}${controller}\n${table(['broker', 'url', 'state', 'disk', 'leads', 'role', 'version'], rows)}`
+  return `cluster ${cluster.id}, named ${cluster.name}${level}${controller}\n${table(['broker', 'url', 'state', 'disk', 'leads', 'role', 'version'], rows)}`
+}
+
+/** Shows what a recovery keeps, so that the operator can decide. `confirm` is the command that carries it out. */
+export function recoveryText(recovery: Schemas['Recovery'], confirm: string): string {
+  const { lost, metadata, partitions, healthyCount, operation } = recovery
+  const lines = [lost.length === 0 ? 'No broker is lost.' : `Lost brokers: ${lost.join(', ')}`]
+  const rows = partitions.map((each) => rowOf(`${each.topic}/${each.partition}`, each, recordsAtRisk(each)))
+  if (metadata !== undefined)
+    rows.unshift(rowOf('the metadata', metadata, 'the latest changes of topics and keys'))
+  if (rows.length === 0) {
+    lines.push('The metadata and all partitions have a majority. No recovery is needed.')
+    if (lost.length > 0)
+      lines.push(
+        'Start the missing brokers, with empty data folders if their disks are gone. To do without one, run:',
+        `  synod broker remove ${lost[0]} --force`,
+      )
+    return lines.join('\n')
+  }
+  lines.push(
+    '',
+    table(['without a majority', 'voters', 'continues on', 'may be lost'], rows),
+    '',
+    `Partitions that have a majority and lose nothing: ${healthyCount}`,
+  )
+  if (operation === undefined) {
+    lines.push(
+      'Nothing was changed. If the disks of these brokers are permanently lost, run:',
+      `  ${confirm} --lost ${lost.join(',')} --yes-lose-data`,
+    )
+  } else {
+    lines.push(
+      `Recovered (${operation}). Start new brokers with empty data folders: the cluster then restores the replicas.`,
+    )
+  }
+  return lines.join('\n')
+}
+
+function rowOf(name: string, { voters, broker, copy }: RecoveredCopy, atRisk: string): string[] {
+  if (copy === 'damaged') return [name, voters.join(' '), '', 'cannot be recovered: its last copy is corrupt']
+  return [
+    name,
+    voters.join(' '),
+    `broker ${broker}`,
+    copy === 'none' ? 'everything: no copy is left' : atRisk,
+  ]
+}
+
+function recordsAtRisk({ nextOffset }: RecoveredCopy): string {
+  return nextOffset === undefined
+    ? 'the latest changes of consumer groups'
+    : `records from offset ${nextOffset} on`
 }

@@ -1,8 +1,9 @@
 import type { Command } from 'commander'
 import { loadConfig, type ConfigSource, type LoadedConfig } from '../../broker/config/config.ts'
 import { configFields, valueAt, type ConfigField } from '../../broker/config/schema.ts'
-import { table, type Output } from '../process/output.ts'
-import { asCommandError } from '../start-failure.ts'
+import { asCommandError } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { table } from '../process/text.ts'
 import { addConfigFlags } from './serve.ts'
 
 interface PrintOptions {
@@ -18,7 +19,7 @@ interface Shown {
   readonly from: string | undefined
 }
 
-export function addCommand(program: Command, output: Output): void {
+export function addConfig(program: Command, output: Output): void {
   const config = program.command('config').description('show the settings of a broker')
   const command = config
     .command('print')

@@ -1,20 +1,21 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { useCredential } from '../client/credentials.ts'
-import { prepareAccess, type DevAccess, type DevCluster } from '../dev/admin-key.ts'
-import { lockFolder } from '../dev/folder-lock.ts'
+import { localUrl } from '../client/probe.ts'
+import { lockFolder } from '../dev/cluster-file.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
-import { watchSlowStart } from '../dev/slow-start.ts'
-import { untilReady } from '../dev/until-ready.ts'
-import { brokerSpecs, type BrokerOptions } from '../dev/specs.ts'
-import { Supervisor, type BrokerEvent, type RunningProcess } from '../dev/supervisor.ts'
-import { watchCluster } from '../dev/watch.ts'
-import { welcomeText } from '../dev/welcome.ts'
-import { localUrl } from '../client/errors.ts'
+import {
+  brokerSpecs,
+  Supervisor,
+  type BrokerEvent,
+  type BrokerOptions,
+  type RunningProcess,
+} from '../dev/supervisor.ts'
+import { untilReady, watchCluster, watchSlowStart } from '../dev/watch.ts'
+import { prepareAccess, welcomeText, type DevAccess, type DevCluster } from '../dev/welcome.ts'
+import { wholeNumber } from '../process/arguments.ts'
+import { asCommandError } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { stopRequest } from '../process/signals.ts'
-import { asCommandError } from '../start-failure.ts'
-import { wholeNumber } from '../process/arguments.ts'
 
 interface DevOptions extends BrokerOptions {
   readonly brokers?: number
@@ -29,7 +30,7 @@ const KILL_AFTER_MS = 10_000
 const READY_TIMEOUT_MS = 30_000
 const SLOW_START_MS = 10_000
 
-export function addCommand(program: Command, output: Output): void {
+export function addDev(program: Command, output: Output): void {
   program
     .command('dev')
     .description('run a cluster on this machine, with one process per broker')
@@ -70,8 +71,6 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   try {
     const { cluster, notes } = await prepareCluster(folder, options)
     notes.forEach((text) => output.note(text))
-    // SYNOD_KEY may belong to another cluster.
-    useCredential(() => undefined)
     const reporter = options.json === true ? jsonReporter(output) : textReporter(output, options)
     const restartDelayMs = options.restart ? RESTART_DELAY_MS : undefined
     const supervisor = new Supervisor(brokerSpecs(folder, cluster, options, restartDelayMs), {
@@ -95,13 +94,14 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
       report: (sentence) => output.note(sentence),
     })
     try {
-      const access = await Promise.race([
+      const entry = await Promise.race([
         bringUp(supervisor, { folder, host: options.host, clusterSecret: cluster.clusterSecret }),
         stopRequested.then(() => undefined),
       ]).finally(() => slowStart.stop())
-      if (access !== undefined) {
-        reporter.ready(supervisor.running, access)
+      if (entry !== undefined) {
+        reporter.ready(supervisor.running, entry.access)
         const watch = watchCluster(() => supervisor.running.map(({ url }) => url), {
+          key: entry.key,
           everyMs: 1_000,
           onChange: (change) => reporter.change(change),
         })
@@ -118,10 +118,13 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   }
 }
 
-async function bringUp(supervisor: Supervisor, cluster: Omit<DevCluster, 'urls'>): Promise<DevAccess> {
+async function bringUp(
+  supervisor: Supervisor,
+  cluster: Omit<DevCluster, 'urls'>,
+): ReturnType<typeof prepareAccess> {
   await supervisor.start()
   await untilReady(supervisor.running, READY_TIMEOUT_MS)
-  return prepareAccess({ ...cluster, urls: () => supervisor.running.map(({ url }) => url) })
+  return prepareAccess({ ...cluster, urls: supervisor.running.map(({ url }) => url) })
 }
 
 interface Reporter {

@@ -2,27 +2,28 @@ import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
 import { internalNetwork } from '../../broker/config/network-rules.ts'
-import { applyAdminOptions } from './options.ts'
-import { whoAmI } from '../access/key-api.ts'
-import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import type { ClientCredentials } from '../client/credentials.ts'
+import { UnreachableError } from '../client/errors.ts'
+import { brokerAt, listenerUrl, PROBE_TIMEOUT_MS, probeReadiness } from '../client/probe.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
 import { checkGroups } from '../doctor/groups.ts'
-import { CALL_TIMEOUT_MS, probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
-import { checkCertificateFiles, checkSecrets } from '../doctor/secrets.ts'
+import { probeCluster, probePartitions } from '../doctor/probe.ts'
+import { checkCaller, checkCertificateFiles, checkSecrets, checkStrayKeys } from '../doctor/secrets.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
-import { listenerUrl, NoResponseError } from '../client/errors.ts'
-import { countText, outColors, type Output } from '../process/output.ts'
-import { withClientOptions, type ClientOptions } from '../process/arguments.ts'
+import { outColors, type Output } from '../process/output.ts'
+import { countText } from '../process/text.ts'
+import { adminClusterOf, withClientOptions, type ClientOptions } from './options.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
 interface DoctorOptions extends ClientOptions {
   readonly config?: string
 }
 
-export function addCommand(program: Command, output: Output): void {
+export function addDoctor(program: Command, output: Output): void {
   const command = withClientOptions(
     program
       .command('doctor')
@@ -44,9 +45,18 @@ async function examine(command: Command, flags: ConfigFlags, output: Output): Pr
   report([checkNode(process.versions.node), checkClock(Date.now())])
   const { config, isNamed, found } = settingsOf(options, flags)
   report([...found, ...checkStrayKeys(settingsTexts(options))])
-  if (config !== undefined) report(await applySettings(command, flags))
-  if (config !== undefined) report(await examineMachine(config, isNamed ? config.brokerId : undefined))
-  report(await examineCluster(command.opts<DoctorOptions>().url, isUrlNamed))
+  let { cluster } = options
+  if (config !== undefined) {
+    try {
+      // With a broker's settings, the doctor asks that broker, as an administrator.
+      cluster = await adminClusterOf(command, flags)
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error
+      report([problem('settings', error.message, error.hint ?? 'Correct the setting.')])
+    }
+    report(await examineMachine(config, isNamed ? config.brokerId : undefined, cluster.credentials))
+  }
+  report(await examineCluster(cluster.with({ tryMs: PROBE_TIMEOUT_MS }), isUrlNamed))
   if (options.json === true) output.line(JSON.stringify(findings))
   const problems = findings.filter(({ level }) => level === 'problem')
   const warnings = findings.filter(({ level }) => level === 'warning')
@@ -103,19 +113,12 @@ function settingsTexts({ config }: DoctorOptions): Record<string, string | undef
   return Object.fromEntries(variables)
 }
 
-/** With a broker's settings, the doctor asks that broker, as an administrator. */
-function applySettings(command: Command, flags: ConfigFlags): Promise<readonly Finding[]> {
-  return applyAdminOptions(command, flags).then(
-    () => [],
-    (error: unknown) => {
-      if (!(error instanceof CommandError)) throw error
-      return [problem('settings', error.message, error.hint ?? 'Correct the setting.')]
-    },
-  )
-}
-
-async function examineMachine(config: BrokerConfig, named: number | undefined): Promise<readonly Finding[]> {
-  const answering = await brokerAt(listenerUrl(config.public))
+async function examineMachine(
+  config: BrokerConfig,
+  named: number | undefined,
+  credentials: ClientCredentials,
+): Promise<readonly Finding[]> {
+  const answering = await brokerAt(listenerUrl(config.public), credentials)
   // A different broker on this port blocks the start like any other program.
   const broker = named === undefined || answering === String(named) ? answering : undefined
   return [
@@ -128,13 +131,13 @@ async function examineMachine(config: BrokerConfig, named: number | undefined): 
 }
 
 /** An unreachable cluster is only a warning if the user gave no URL. */
-async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonly Finding[]> {
+async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Promise<readonly Finding[]> {
   try {
-    const access = checkCaller(await whoAmI(url, { timeoutMs: CALL_TIMEOUT_MS }))
+    const access = checkCaller(await dataOf(cluster.api.GET('/v1/whoami')))
     if (access.level === 'problem') return [access]
     // The partitions come first, because the probes of the links can block a link that drops large packets.
-    const checkingGroups = checkGroups(url)
-    const partitions = await probePartitions(url).catch((error: unknown) => {
+    const checkingGroups = checkGroups(cluster)
+    const partitions = await probePartitions(cluster).catch((error: unknown) => {
       if (!(error instanceof CommandError)) throw error
       return problem(
         'topics',
@@ -143,19 +146,22 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
       )
     })
     const groups = await checkingGroups
-    const cluster = await probeCluster(url)
+    const probed = await probeCluster(cluster)
     return [
       access,
-      ...checkCluster(cluster),
-      ...checkSecrets(cluster.brokers),
-      ...('level' in partitions ? [partitions] : checkPartitions(partitions, cluster.brokers)),
+      ...checkCluster(probed),
+      ...checkSecrets(probed.brokers),
+      ...('level' in partitions ? [partitions] : checkPartitions(partitions, probed.brokers)),
       ...groups,
     ]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
-    const reason = error instanceof NoResponseError ? undefined : (await probeReadiness(url)).reason
+    const reason =
+      error instanceof UnreachableError
+        ? undefined
+        : (await probeReadiness(cluster.url, cluster.credentials)).reason
     const todo = reason ?? error.hint ?? "Check that broker's log."
-    const isExpected = error instanceof NoResponseError && !isUrlNamed
+    const isExpected = error instanceof UnreachableError && !isUrlNamed
     return [(isExpected ? warning : problem)('cluster', error.message, todo)]
   }
 }

@@ -1,11 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import type { Command } from 'commander'
-import { withAdminOptions } from './options.ts'
-import type { ClientOptions } from '../process/arguments.ts'
-import type { Output } from '../process/output.ts'
-import { retryFor } from '../client/patience.ts'
+import { keepTrying } from '../client/patience.ts'
 import { callKubernetes } from '../kubernetes/api.ts'
 import { Rollout } from '../kubernetes/rollout.ts'
+import type { Output } from '../process/output.ts'
+import { withAdminOptions, type ClientOptions } from './options.ts'
 
 interface NodeJson {
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> }
@@ -14,7 +13,7 @@ interface NodeJson {
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 const RETRY_SECONDS = 60
 
-export function addCommand(program: Command, output: Output): void {
+export function addKubernetes(program: Command, output: Output): void {
   const kubernetes = program
     .command('kubernetes')
     .description('the steps that the Helm chart runs in its pods')
@@ -23,7 +22,7 @@ export function addCommand(program: Command, output: Output): void {
       .command('rollout')
       .description('record the id of the cluster, and restart each outdated pod when it may stop')
       .argument('<statefulset>', 'the StatefulSet of the brokers'),
-  ).action((name: string, { url }: ClientOptions) => new Rollout(name, new URL(url).port, output).run())
+  ).action((name: string, { cluster }: ClientOptions) => new Rollout(name, cluster, output).run())
   kubernetes
     .command('zone')
     .description('write the zone of a node to a file')
@@ -31,7 +30,9 @@ export function addCommand(program: Command, output: Output): void {
     .argument('<file>', 'where to write the zone')
     .action(async (node: string, file: string) => {
       const read = () => callKubernetes<NodeJson>('GET', `/api/v1/nodes/${node}`)
-      const zone = (await retryFor(RETRY_SECONDS, output, read)).metadata.labels?.[ZONE_LABEL]
+      const zone = (await keepTrying({ seconds: RETRY_SECONDS, note: output.note }, read)).metadata.labels?.[
+        ZONE_LABEL
+      ]
       if (zone === undefined)
         output.note(`Node ${node} has no label ${ZONE_LABEL}, so it counts as a zone of its own.`)
       writeFileSync(file, `${zone ?? node}\n`)

@@ -1,21 +1,25 @@
-import { clusterSecretToken } from '../../services/access/tokens.ts'
-import { loadAdminSettings, type ConfigInput } from '../../broker/config/config.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
+import { loadAdminSettings, type ConfigInput } from '../../broker/config/config.ts'
+import { clusterSecretToken } from '../../services/access/tokens.ts'
+import { ClusterClient } from '../client/cluster-client.ts'
+import {
+  FROM_ENVIRONMENT,
+  NO_CREDENTIALS,
+  trustingBroker,
+  type ClientCredentials,
+} from '../client/credentials.ts'
+import { brokerAt, listenerUrl, localUrl } from '../client/probe.ts'
 import { clusterFilePath, readClusterFile } from '../dev/cluster-file.ts'
-import { brokerAt } from '../doctor/probe.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
-import { listenerUrl, localUrl } from '../client/errors.ts'
-import { asCommandError } from '../start-failure.ts'
-import { useCredential } from '../client/credentials.ts'
-import { trustBrokerCertificate } from '../access/trust.ts'
+import { asCommandError, CommandError, EXIT } from '../process/errors.ts'
 
 /** A broker on this machine. A user who can read its cluster secret is an administrator. */
 export interface LocalBroker {
   readonly url: string
   readonly secret: Buffer | undefined
+  readonly tls: ClientCredentials['tls']
 }
 
-/** Reads a broker's settings, and trusts its certificate from now on. */
+/** Reads a broker's settings, and trusts its certificate. */
 export function brokerOfSettings(input: ConfigInput): LocalBroker {
   let settings: ReturnType<typeof loadAdminSettings>
   try {
@@ -24,8 +28,12 @@ export function brokerOfSettings(input: ConfigInput): LocalBroker {
     throw asCommandError(error)
   }
   const { certFile } = settings.public.tls
-  if (certFile !== undefined) trustBrokerCertificate(certFile)
-  return { url: listenerUrl(settings.public), secret: settings.clusterSecrets[0] }
+  const tls = certFile === undefined ? undefined : trustingBroker(certFile)
+  return {
+    url: listenerUrl(settings.public),
+    secret: settings.clusterSecrets[0],
+    tls: () => tls ?? FROM_ENVIRONMENT.tls(),
+  }
 }
 
 /** The first running broker of a `synod dev` folder. */
@@ -38,17 +46,25 @@ export async function brokerOfDevFolder(folder: string): Promise<LocalBroker> {
   const { host = '127.0.0.1', brokers, clusterSecret } = cluster
   const urls = brokers.map(({ publicPort }) => localUrl({ host, port: publicPort }))
   const secret = Buffer.from(clusterSecret, 'hex')
-  for (const url of urls) if ((await brokerAt(url)) !== undefined) return { url, secret }
-  return { url: urls[0]!, secret }
+  const { tls } = FROM_ENVIRONMENT
+  for (const url of urls) if ((await brokerAt(url, NO_CREDENTIALS)) !== undefined) return { url, secret, tls }
+  return { url: urls[0]!, secret, tls }
 }
 
-/** From now on, each request to `url` carries a new token of the cluster secret, if the broker has one. */
-export function actAsAdministrator({ secret, url: ownUrl }: LocalBroker, url = ownUrl): void {
-  if (secret === undefined) return
+/** Each request to `urls` carries a new token of the cluster secret, if the broker has one. */
+export function asAdministrator(
+  { secret, tls, url: ownUrl }: LocalBroker,
+  urls: readonly string[],
+): ClusterClient {
+  if (secret === undefined) return new ClusterClient(urls, { ...FROM_ENVIRONMENT, tls })
   // The broker would reject the token, but an eavesdropper could still use it.
-  if (!/^https:/i.test(url) && !isLoopbackUrl(url) && new URL(url).hostname !== new URL(ownUrl).hostname)
-    throw new CommandError(EXIT.usage, `The cluster secret is not used over plain HTTP to ${url}.`, {
+  const exposed = urls.find(
+    (url) =>
+      !url.startsWith('https:') && !isLoopbackUrl(url) && new URL(url).hostname !== new URL(ownUrl).hostname,
+  )
+  if (exposed !== undefined)
+    throw new CommandError(EXIT.usage, `The cluster secret is not used over plain HTTP to ${exposed}.`, {
       hint: 'Run the command on that broker’s machine, or use a key.',
     })
-  useCredential(() => clusterSecretToken(secret))
+  return new ClusterClient(urls, { key: () => clusterSecretToken(secret), tls })
 }

@@ -1,28 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
-import { withAdminOptions } from './options.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'
+import { isTransient } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { callJson } from '../client/errors.ts'
+import type { Output } from '../process/output.ts'
 import { progressBar } from '../process/progress-bar.ts'
-import { isTransient } from '../client/patience.ts'
-import { table, type Output } from '../process/output.ts'
-import type { ClientOptions } from '../process/arguments.ts'
+import { table } from '../process/text.ts'
+import { withAdminOptions, type ClientOptions } from './options.ts'
 
-export interface OperationJson {
-  readonly id: string
-  readonly kind: string
-  readonly state: 'running' | 'done' | 'failed' | 'cancelled'
-  readonly topic?: string
-  readonly partition?: number
-  readonly replicas?: readonly string[]
-  readonly broker?: string
-  readonly stepsDone: number
-  readonly stepsTotal: number
-  readonly startedAt: string
-  readonly endedAt?: string
-  readonly problem?: string
-}
+type Operation = Schemas['Operation']
 
 /** Options of the commands that start an operation. */
 export interface WaitOptions extends ClientOptions {
@@ -31,11 +19,11 @@ export interface WaitOptions extends ClientOptions {
 
 const POLL_INTERVAL_MS = 500
 /** Stop waiting for an operation if no broker responds for this long. */
-const SILENCE_MS_MAX = 30_000
+const SILENCE_SECONDS_MAX = 30
 /** After this timeout, the next broker is polled. */
 const POLL_TIMEOUT_MS = 5_000
 
-export function addCommand(program: Command, output: Output): void {
+export function addOperation(program: Command, output: Output): void {
   const operation = program
     .command('operation')
     .description('list, wait for and cancel long-running operations')
@@ -48,14 +36,18 @@ export function addCommand(program: Command, output: Output): void {
       operation.command(name).description(description).argument('<operation>', 'operation id', idOf),
     )
   withId('show', 'show an operation').action(async (id: string, options: ClientOptions) =>
-    show(await find(id, options), options, output),
+    show(await find(options.cluster, id), options, output),
   )
   withId('wait', 'wait until an operation ends').action(async (id: string, options: ClientOptions) =>
-    waitFor(await find(id, options), { ...options, wait: true }, output),
+    waitFor(await find(options.cluster, id), { ...options, wait: true }, output),
   )
   withId('cancel', 'cancel an operation').action(async (id: string, options: ClientOptions) => {
-    const path = `v1/operations/${id}/cancel`
-    show(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
+    const params = { path: { operation: id } }
+    show(
+      await dataOf(options.cluster.api.POST('/v1/operations/{operation}/cancel', { params })),
+      options,
+      output,
+    )
   })
 }
 
@@ -64,12 +56,12 @@ function idOf(text: string): string {
   throw new InvalidArgumentError('Expected an id such as op7. `synod operation list` shows the ids.')
 }
 
-function find(id: string, options: ClientOptions): Promise<OperationJson> {
-  return callJson<OperationJson>(options.url, `v1/operations/${id}`)
+function find({ api }: ClusterClient, id: string): Promise<Operation> {
+  return dataOf(api.GET('/v1/operations/{operation}', { params: { path: { operation: id } } }))
 }
 
 async function list(options: ClientOptions, output: Output): Promise<void> {
-  const { items } = await callJson<{ items: readonly OperationJson[] }>(options.url, 'v1/operations')
+  const { items } = await dataOf(options.cluster.api.GET('/v1/operations'))
   if (options.json === true) return output.line(JSON.stringify(items))
   if (items.length === 0) return output.line('There are no operations.')
   const rows = items.map((operation) => [
@@ -83,17 +75,17 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
   output.line(table(['operation', 'kind', 'target', 'state', 'steps', 'started'], rows))
 }
 
-function show(operation: OperationJson, options: ClientOptions, output: Output): void {
+function show(operation: Operation, options: ClientOptions, output: Output): void {
   output.line(options.json === true ? JSON.stringify(operation) : operationText(operation))
 }
 
-function subjectText({ topic, partition, replicas, broker }: OperationJson): string {
+function subjectText({ topic, partition, replicas, broker }: Operation): string {
   if (broker !== undefined) return `broker ${broker}`
   if (topic === undefined) return 'all brokers'
   return `partition ${partition} of ${topic} to ${replicas?.join(', ')}`
 }
 
-function operationText(operation: OperationJson): string {
+function operationText(operation: Operation): string {
   const { id, kind, state, stepsDone, stepsTotal, problem } = operation
   const reason = problem === undefined ? '' : `: ${problem}`
   return `${id} (${kind}, ${subjectText(operation)}) is ${state}, ${stepsDone} of ${stepsTotal} steps${reason}`
@@ -103,7 +95,7 @@ function operationText(operation: OperationJson): string {
  * Prints a started operation or, with --wait, its result. Exit codes: `refused` if the operation failed or was
  * cancelled, `unavailable` if the brokers stop responding.
  */
-export async function waitFor(operation: OperationJson, options: WaitOptions, output: Output): Promise<void> {
+export async function waitFor(operation: Operation, options: WaitOptions, output: Output): Promise<void> {
   if (options.wait !== true) {
     show(operation, options, output)
     if (options.json !== true) output.note(`Follow it with: synod operation wait ${operation.id}`)
@@ -115,32 +107,22 @@ export async function waitFor(operation: OperationJson, options: WaitOptions, ou
 }
 
 async function untilEnded(
-  operation: OperationJson,
-  options: ClientOptions,
+  operation: Operation,
+  { cluster }: ClientOptions,
   output: Output,
-): Promise<OperationJson> {
-  const urls = operation.state === 'running' ? await brokerUrls(options) : []
+): Promise<Operation> {
+  if (operation.state !== 'running') return operation
+  const brokers = (await withAllBrokers(cluster.with({ tryMs: POLL_TIMEOUT_MS }))).with({
+    retry: { seconds: SILENCE_SECONDS_MAX, note: output.note },
+  })
   const bar = progressBar(`${operation.kind} {bar} {value}/{total}`, operation.stepsTotal)
   bar?.update(operation.stepsDone)
-  let seen = operation
-  let heardAtMs = performance.now()
+  let seen: Operation = operation
   let reported: string | undefined
-  let turn = 0
-  let failures = 0
   try {
     while (seen.state === 'running') {
       await delay(POLL_INTERVAL_MS)
-      try {
-        seen = await callJson(urls[turn % urls.length]!, `v1/operations/${operation.id}`, {
-          timeoutMs: POLL_TIMEOUT_MS,
-        })
-        heardAtMs = performance.now()
-        failures = 0
-      } catch (error) {
-        if (!isTransient(error) || performance.now() - heardAtMs > SILENCE_MS_MAX) throw error
-        turn++
-        if (++failures === urls.length) output.note(`${error.message} Retrying.`)
-      }
+      seen = await find(brokers, operation.id)
       bar?.update(seen.stepsDone)
       if (seen.state === 'running' && seen.problem !== undefined && seen.problem !== reported) {
         bar?.stop()
@@ -155,15 +137,14 @@ async function untilEnded(
   return seen
 }
 
-/** The brokers to poll, starting with --url. The others are needed if the operation removes that broker. */
-async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
+/** Adds the brokers that --url does not name. They are needed if the operation removes the named one. */
+async function withAllBrokers(cluster: ClusterClient): Promise<ClusterClient> {
   try {
-    const { items } = await callJson<{ items: readonly { url: string }[] }>(url, 'v1/brokers', {
-      timeoutMs: POLL_TIMEOUT_MS,
-    })
-    return [url, ...items.map((broker) => broker.url).filter((other) => !isDowngrade(url, other))]
+    const { items } = await dataOf(cluster.api.GET('/v1/brokers'))
+    const others = items.map(({ url }) => url).filter((url) => !isDowngrade(cluster.url, url))
+    return cluster.at([cluster.url, ...cluster.urls, ...others])
   } catch (error) {
-    if (isTransient(error)) return [url]
+    if (isTransient(error)) return cluster
     throw error
   }
 }

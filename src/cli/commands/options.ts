@@ -1,42 +1,88 @@
-import { Option, type Command } from 'commander'
-import { withClientOptions, type ClientOptions } from '../process/arguments.ts'
-import { keyFromEnvironment, variable } from '../client/credentials.ts'
+// The options that choose a cluster, and the credentials for it.
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { isLoopbackUrl } from '../../base/loopback.ts'
+import { ClusterClient } from '../client/cluster-client.ts'
+import { FROM_ENVIRONMENT, keyFromEnvironment, variable } from '../client/credentials.ts'
 
-export interface AdminOptions extends ClientOptions {
+const DEFAULT_URL = 'http://127.0.0.1:8080'
+
+/** The options of a command that calls a cluster. */
+export interface ClientOptions {
+  readonly cluster: ClusterClient
+  readonly json?: boolean
+}
+
+interface AdminFlags {
+  readonly url: readonly string[]
   readonly config?: string
   readonly data?: string
 }
 
-/** The options of a command that can use the cluster secret instead of a key. */
+/** Adds --url and --json, and gives the action its `ClientOptions`. */
+export function withClientOptions(command: Command): Command {
+  return withClientFlags(command).hook('preAction', () => {
+    command.setOptionValue('cluster', clusterOf(command))
+  })
+}
+
+/** The same for a command that can use the cluster secret instead of a key. */
 export function withAdminOptions(command: Command): Command {
-  return withAdminFlags(command).hook('preAction', () => applyAdminOptions(command))
+  return withAdminFlags(command).hook('preAction', async () => {
+    command.setOptionValue('cluster', await adminClusterOf(command))
+  })
 }
 
 /** For the help and the completion of a subcommand, whose parent parses and applies these options. */
 export function withAdminFlags(command: Command): Command {
-  return withClientOptions(command)
+  return withClientFlags(command)
     .option('--config <file>', 'use the address and the cluster secret in a broker’s settings')
     .addOption(new Option('--data <folder>', 'the same for the folder of `synod dev`').conflicts('config'))
 }
 
-/** Chooses the credentials, and sets the option `url` unless the user has. */
-export async function applyAdminOptions(
+function withClientFlags(command: Command): Command {
+  const defaults = [DEFAULT_URL]
+  const url = new Option('--url <urls>', 'any brokers of the cluster, separated by commas; can be repeated')
+    .env('SYNOD_URL')
+    .default(defaults, DEFAULT_URL)
+    .argParser((text, before: readonly string[]) => [
+      ...(before === defaults ? [] : before),
+      ...text.split(',').map((each) => brokerUrl(each.trim())),
+    ])
+  return command.addOption(url).option('--json', 'print JSON')
+}
+
+/** The scheme is optional. For another machine it is https, so that leaving it out cannot reveal the key. */
+function brokerUrl(text: string): string {
+  const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
+    throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
+  // `fetch` rejects credentials with an error that would look like an unreachable broker.
+  if (new URL(url).username !== '' || new URL(url).password !== '')
+    throw new InvalidArgumentError('A user and password in the URL are not supported.')
+  return url.replace(/^\w+/, (scheme) => scheme.toLowerCase())
+}
+
+function clusterOf(command: Command): ClusterClient {
+  return new ClusterClient(command.opts<AdminFlags>().url, FROM_ENVIRONMENT)
+}
+
+/** With a broker's settings, this is that broker unless the user has named others. `flags` override those settings. */
+export async function adminClusterOf(
   command: Command,
   flags: Readonly<Record<string, string | boolean | undefined>> = {},
-): Promise<void> {
-  const { config, data, url } = command.opts<AdminOptions>()
+): Promise<ClusterClient> {
+  const { config, data, url } = command.opts<AdminFlags>()
   const isAsked = config !== undefined || data !== undefined
-  if (!isAsked && !isInBrokerEnvironment()) return
+  if (!isAsked && !isInBrokerEnvironment()) return clusterOf(command)
   // Loaded late, because the schema of the settings would slow down the start of every command.
-  const { actAsAdministrator, brokerOfDevFolder, brokerOfSettings } = await import('./local-broker.ts')
+  const { asAdministrator, brokerOfDevFolder, brokerOfSettings } = await import('./local-broker.ts')
   const broker =
     data === undefined
       ? brokerOfSettings({ file: config, env: process.env, flags })
       : await brokerOfDevFolder(data)
   const source = command.getOptionValueSource('url')
   const isUrlChosen = source === 'cli' || (source === 'env' && !isAsked)
-  if (!isUrlChosen) command.setOptionValueWithSource('url', broker.url, 'config')
-  actAsAdministrator(broker, isUrlChosen ? url : broker.url)
+  return asAdministrator(broker, isUrlChosen ? url : [broker.url])
 }
 
 /** In a broker's container, the settings are variables and there is no file. A key still takes precedence. */

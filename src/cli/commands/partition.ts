@@ -1,18 +1,19 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { withAdminOptions } from './options.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
-import { callJson } from '../client/errors.ts'
-import type { Output } from '../process/output.ts'
+import { dataOf } from '../client/cluster-client.ts'
 import { wholeNumber } from '../process/arguments.ts'
-import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
-import { topicPath } from '../client/calls.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { waitFor, type WaitOptions } from './operation.ts'
+import { withAdminOptions } from './options.ts'
 
 interface MoveOptions extends WaitOptions {
   readonly leader?: number
-  readonly replicas?: readonly string[]
+  readonly replicas?: string[]
 }
 
-export function addCommand(program: Command, output: Output): void {
+const PARTITION = '/v1/topics/{topic}/partitions/{partition}'
+
+export function addPartition(program: Command, output: Output): void {
   const partition = program
     .command('partition')
     .description('move the replicas or the leadership of a partition')
@@ -30,23 +31,24 @@ export function addCommand(program: Command, output: Output): void {
     .action((topic: string, number: number, options: MoveOptions) => move(topic, number, options, output))
 }
 
-function brokers(text: string): readonly string[] {
+function brokers(text: string): string[] {
   const ids = text.split(',').map((id) => id.trim())
   if (ids.every((id) => /^\d{1,5}$/.test(id))) return ids
   throw new InvalidArgumentError('Expected broker ids separated by commas, such as 1,2,4.')
 }
 
 async function move(topic: string, partition: number, options: MoveOptions, output: Output): Promise<void> {
-  const { url, leader, replicas } = options
+  const { cluster, leader, replicas } = options
   if ((leader === undefined) === (replicas === undefined))
     throw new CommandError(EXIT.usage, 'Specify either --leader or --replicas.')
-  const path = `${topicPath(topic)}/partitions/${partition}`
+  const params = { path: { topic, partition } }
   if (replicas !== undefined) {
-    const request = { method: 'PUT', json: { brokers: replicas } }
-    return waitFor(await callJson<OperationJson>(url, `${path}/replicas`, request), options, output)
+    const call = cluster.api.PUT(`${PARTITION}/replicas`, { params, body: { brokers: replicas } })
+    return waitFor(await dataOf(call), options, output)
   }
-  const request = { method: 'POST', json: { broker: String(leader) } }
-  const answer = await callJson<{ broker: string }>(url, `${path}/leader`, request)
+  const answer = await dataOf(
+    cluster.api.POST(`${PARTITION}/leader`, { params, body: { broker: String(leader) } }),
+  )
   output.line(
     options.json === true
       ? JSON.stringify({ topic, partition, leader: answer.broker })

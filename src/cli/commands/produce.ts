@@ -2,19 +2,17 @@ import { randomUUID } from 'node:crypto'
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
-import { CommandError, EXIT } from '../process/errors.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
+import { postBatch } from '../client/calls.ts'
+import { isOutcomeUnknown } from '../client/errors.ts'
+import { retrySecondsOption, wholeNumber } from '../process/arguments.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
-import { countText, type Output } from '../process/output.ts'
+import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
-import { isOutcomeUnknown, retryFor } from '../client/patience.ts'
-import {
-  retrySecondsOption,
-  wholeNumber,
-  withClientOptions,
-  type ClientOptions,
-} from '../process/arguments.ts'
-import { postBatch, type Receipt } from '../client/calls.ts'
+import { countText } from '../process/text.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
 
 export interface ProduceOptions extends ClientOptions {
   readonly key?: string
@@ -33,7 +31,7 @@ interface Stored {
 
 const BATCH_RECORDS_MAX = BATCH_LIMITS.countMax
 
-export function addCommand(program: Command, output: Output): void {
+export function addProduce(program: Command, output: Output): void {
   withClientOptions(
     program
       .command('produce')
@@ -125,18 +123,12 @@ async function send(
   records: readonly string[],
   options: ProduceOptions,
   output: Output,
-): Promise<readonly Receipt[]> {
-  const headers = { 'idempotency-key': randomUUID() }
-  let mayBeStored = false
-  const attempt = () =>
-    postBatch(options.url, topic, records, headers).catch((error: unknown) => {
-      mayBeStored ||= isOutcomeUnknown(error)
-      throw error
-    })
+): Promise<readonly Schemas['Receipt'][]> {
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   try {
-    return await retryFor(options.retrySeconds, output, attempt)
+    return await postBatch(cluster, topic, records, { 'idempotency-key': randomUUID() })
   } catch (error) {
-    if (!mayBeStored || !(error instanceof CommandError)) throw error
+    if (!isOutcomeUnknown(error)) throw error
     // Running the command again uses a new idempotency key, so it could store the records twice.
     throw new CommandError(EXIT.refused, `${error.message} The records may still have been stored.`, {
       hint: 'Check the end of the topic before you send them again: `synod tail TOPIC --from -10`.',
@@ -145,10 +137,10 @@ async function send(
   }
 }
 
-function addReceipts(stored: Stored, receipts: readonly Receipt[]): void {
+function addReceipts(stored: Stored, receipts: readonly Schemas['Receipt'][]): void {
   for (const { partition, offset } of receipts) {
     stored.recordCount++
-    if (offset === undefined || offset === null) continue
+    if (offset === undefined) continue
     const range = stored.partitions.get(partition)
     if (range === undefined) stored.partitions.set(partition, { first: offset, last: offset })
     else range.last = Math.max(range.last, offset)

@@ -1,12 +1,11 @@
 import { Option, type Command } from 'commander'
+import { createLogger } from '../../base/observability/logger.ts'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/config/config.ts'
 import { configFields, type ConfigField } from '../../broker/config/schema.ts'
-import { createLogger } from '../../base/observability/logger.ts'
 import { paceGarbageCollection } from '../process/broker-process.ts'
-import { EXIT } from '../process/errors.ts'
+import { asCommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { STOP_SIGNALS } from '../process/signals.ts'
-import { asCommandError } from '../start-failure.ts'
 
 export type ConfigFlags = ConfigInput['flags']
 
@@ -30,7 +29,7 @@ export type ReadyLine =
 /** Exit if the shutdown takes longer than this. The log survives an exit at any moment. */
 const STOP_TIMEOUT_MS = 8_000
 
-export function addCommand(program: Command, output: Output): void {
+export function addServe(program: Command, output: Output): void {
   const command = program
     .command('serve')
     .description('run one broker in this process')

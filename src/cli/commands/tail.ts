@@ -1,14 +1,18 @@
 import type { Command } from 'commander'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { RecordLine } from '../../../clients/typescript/src/client.ts'
+import { escapeLineSeparators } from '../../base/json-line.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
+import { checkSameTopic, getTopic, resolveOffset } from '../client/calls.ts'
+import { keepTrying } from '../client/patience.ts'
+import { parseOffsets, wholeNumber } from '../process/arguments.ts'
+import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { checkSameTopic, parseOffsets, streamRecords } from '../client/records.ts'
-import { retryFor } from '../client/patience.ts'
-import { getTopic, resolveOffset, type PartitionJson, type TopicJson } from '../client/calls.ts'
-import { memberOption, modeOption } from '../worker/group-worker.ts'
-import { tailGroup } from '../worker/tail-group.ts'
-import { wholeNumber, withClientOptions, type ClientOptions } from '../process/arguments.ts'
 import { recordText } from '../process/text.ts'
+import { recordLine } from '../worker/command-input.ts'
+import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
+import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
 
 export interface TailOptions extends ClientOptions {
   readonly from?: string
@@ -19,7 +23,7 @@ export interface TailOptions extends ClientOptions {
   readonly member?: string
 }
 
-export function addCommand(program: Command, output: Output): void {
+export function addTail(program: Command, output: Output): void {
   withClientOptions(
     program
       .command('tail')
@@ -39,7 +43,7 @@ export function addCommand(program: Command, output: Output): void {
     const { group, mode, member, partition, follow } = options
     if (group === undefined && (mode ?? member) !== undefined)
       throw new CommandError(EXIT.usage, `${mode === undefined ? '--member' : '--mode'} needs --group.`)
-    if (group === undefined) return tail(topic, options, output, undefined)
+    if (group === undefined) return tail(topic, options, output)
     if (partition !== undefined || !follow)
       throw new CommandError(
         EXIT.usage,
@@ -52,34 +56,29 @@ export function addCommand(program: Command, output: Output): void {
   })
 }
 
-/** Prints each record once, in order within its partition. When following, a broken stream is resumed. */
-export async function tail(
-  name: string,
-  options: TailOptions,
-  output: Output,
-  signal: AbortSignal | undefined,
-): Promise<void> {
-  const start = options.from ?? (options.follow ? 'latest' : 'earliest')
-  const print = async (records: readonly { line: string }[]): Promise<void> => {
+/** Prints each record once, in order within its partition. When following, a broken stream is resumed at any broker. */
+export async function tail(name: string, options: TailOptions, output: Output): Promise<void> {
+  const { cluster, follow, partition } = options
+  const start = options.from ?? (follow ? 'latest' : 'earliest')
+  const print = async (records: readonly RecordLine[]): Promise<void> => {
     for (const { line } of records) output.line(options.json === true ? line : recordText(line))
     await output.drained()
   }
-  if (!options.follow) {
-    for await (const records of streamRecords(name, { ...options, from: start, signal })) await print(records)
+  if (!follow) {
+    for await (const records of cluster.stream(name, { from: start, partition })) await print(records)
     return
   }
-  const topic = await getTopic(options.url, name, { signal })
+  const topic = await getTopic(cluster, name)
   const next = parseOffsets(start) ?? (await startOffsets(topic, start, options))
   // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
-  const onOpen = () => checkSameTopic(options.url, topic, 'Run the command again to read the new topic.')
-  await retryFor(Infinity, output, async (onProgress) => {
+  const onOpen = () => checkSameTopic(cluster, topic, 'Run the command again to read the new topic.')
+  await keepTrying({ seconds: Infinity, note: output.note }, async (onProgress) => {
     const from = next.size === 0 ? start : [...next].map((pair) => pair.join('@')).join(',')
-    for await (const records of streamRecords(name, { ...options, from, signal, onOpen })) {
-      for (const { partition, offset } of records) next.set(partition, offset + 1)
+    for await (const records of cluster.stream(name, { from, partition, follow, onOpen })) {
+      for (const { record } of records) next.set(record.partition, record.offset + 1)
       await print(records)
       onProgress()
     }
-    throw new CommandError(EXIT.tryAgain, 'The broker ended the stream.')
   })
 }
 
@@ -88,7 +87,7 @@ export async function tail(
  * stream reads every unlisted partition from its earliest record.
  */
 async function startOffsets(
-  topic: TopicJson,
+  topic: Schemas['Topic'],
   start: string,
   options: TailOptions,
 ): Promise<Map<number, number>> {
@@ -99,14 +98,36 @@ async function startOffsets(
     const { partition } = each
     if (options.partition !== undefined && options.partition !== partition) continue
     const known = offsetFromEnd(each, start)
-    offsets.set(partition, known ?? (await resolveOffset(options.url, topic.name, partition, { at: start })))
+    offsets.set(
+      partition,
+      known ?? (await resolveOffset(options.cluster, { topic: topic.name, partition }, { at: start })),
+    )
   }
   return offsets
 }
 
 /** Resolves `latest` and `-N` from the topic's description, which saves one request per partition. */
-function offsetFromEnd({ highWatermark, logStart }: PartitionJson, start: string): number | undefined {
+function offsetFromEnd({ highWatermark, logStart }: Schemas['Partition'], start: string): number | undefined {
   const count = start === 'latest' ? 0 : Number(/^-(\d+)$/.exec(start)?.[1])
-  if (Number.isNaN(count) || highWatermark === undefined || highWatermark === null) return undefined
+  if (Number.isNaN(count) || highWatermark === undefined) return undefined
   return Math.max(logStart ?? 0, highWatermark - count)
+}
+
+/** Prints this process's share of a group's records, and acknowledges each one after it has been written. */
+async function tailGroup(topic: string, options: WorkerOptions): Promise<void> {
+  const stop = new WorkerStop()
+  const output = new WorkerOutput(stop)
+  stop.listen()
+  await runWorker(topic, { ...options, signal: stop.signal }, output, async (records) => {
+    for (const record of records) {
+      const line = recordLine(record)
+      const isWritten = await output.out.write(
+        `${escapeLineSeparators(options.json === true ? line : recordText(line))}\n`,
+      )
+      if (!isWritten) record.release({ delayMs: 0 })
+    }
+  })
+  await output.close()
+  // `synod tail … | head` is not an error.
+  if (stop.trouble !== undefined && codeOf(stop.trouble.cause) !== 'EPIPE') throw stop.trouble
 }

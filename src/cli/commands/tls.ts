@@ -3,11 +3,12 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { parseCertificates } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
-import { durationText, outColors, printable, table, type Output } from '../process/output.ts'
+import { outColors, type Output } from '../process/output.ts'
+import { durationText, printable, table } from '../process/text.ts'
 import { viewOf, type CertificateView } from '../tls/describe.ts'
 import { initFolder, type TlsFolder } from '../tls/init-folder.ts'
 
-export function addCommand(program: Command, output: Output): void {
+export function addTls(program: Command, output: Output): void {
   const tls = program.command('tls').description('create and inspect certificates')
   tls
     .command('init')

@@ -1,18 +1,13 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
+import { retrySecondsOption, setting, wholeNumber } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { call, callJson } from '../client/errors.ts'
-import { bytesText, countText, settingsText, table, type Output } from '../process/output.ts'
-import {
-  getTopic,
-  listTopicNames,
-  recordCount,
-  topicPath,
-  whichCluster,
-  type TopicJson,
-} from '../client/calls.ts'
-import { setting, wholeNumber, withClientOptions, type ClientOptions } from '../process/arguments.ts'
-import { addExport } from '../transfer/export.ts'
-import { addImport } from '../transfer/import.ts'
+import type { Output } from '../process/output.ts'
+import { bytesText, countText, settingsText, table } from '../process/text.ts'
+import { exportTopic, type ExportOptions } from '../transfer/export.ts'
+import { importTopic, type ImportOptions } from '../transfer/import.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
 
 interface CreateOptions extends ClientOptions {
   readonly partitions?: number
@@ -25,7 +20,9 @@ interface TrimOptions extends ClientOptions {
   readonly before: number
 }
 
-export function addCommand(program: Command, output: Output): void {
+const TOPIC = '/v1/topics/{topic}'
+
+export function addTopic(program: Command, output: Output): void {
   const topic = program
     .command('topic')
     .description('list, create, show, change, trim, export, import and delete topics')
@@ -72,18 +69,16 @@ function offset(text: string): number {
 }
 
 async function list(options: ClientOptions & { prefix: string }, output: Output): Promise<void> {
-  const names = await listTopicNames(options.url, options.prefix === '' ? {} : { prefix: options.prefix })
+  const names = await listTopicNames(options.cluster, options.prefix)
   if (options.json === true) output.line(JSON.stringify({ topics: names }))
   else for (const name of names) output.line(name)
 }
 
 async function create(name: string, options: CreateOptions, output: Output): Promise<void> {
   const { partitions, replicationFactor, config } = options
-  const response = await call(options.url, topicPath(name), {
-    method: 'PUT',
-    json: { partitions, replicationFactor, config },
-  })
-  const topic = (await response.json()) as TopicJson
+  const body = given({ partitions, replicationFactor, config })
+  const { data, response } = await options.cluster.api.PUT(TOPIC, { params: { path: { topic: name } }, body })
+  const topic = data!
   if (options.json === true) output.line(JSON.stringify(topic))
   else {
     const what = response.status === 201 ? `Created ${topic.name}` : `${topic.name} already exists`
@@ -92,7 +87,7 @@ async function create(name: string, options: CreateOptions, output: Output): Pro
 }
 
 async function show(name: string, options: ClientOptions, output: Output): Promise<void> {
-  const topic = await callJson<TopicJson>(options.url, topicPath(name))
+  const topic = await getTopic(options.cluster, name)
   if (options.json === true) return output.line(JSON.stringify(topic))
   output.line(`${topic.name}  id ${topic.id}  created ${topic.createdAt}`)
   const rows = topic.partitions.map((each) => [
@@ -102,7 +97,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     each.inSync?.join(',') ?? '?',
     `${each.logStart ?? '?'}`,
     `${each.highWatermark ?? '?'}`,
-    each.sizeBytes === undefined || each.sizeBytes === null ? '?' : bytesText(each.sizeBytes),
+    each.sizeBytes === undefined ? '?' : bytesText(each.sizeBytes),
   ])
   output.line(
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
@@ -111,7 +106,8 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
 }
 
 async function set(name: string, config: object, options: ClientOptions, output: Output): Promise<void> {
-  const topic = await callJson<TopicJson>(options.url, topicPath(name), { method: 'PATCH', json: { config } })
+  const params = { path: { topic: name } }
+  const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { config } }))
   const changed = Object.entries(topic.config).filter(([field]) => field in config)
   output.line(
     options.json === true
@@ -122,10 +118,9 @@ async function set(name: string, config: object, options: ClientOptions, output:
 
 async function trim(name: string, options: TrimOptions, output: Output): Promise<void> {
   const { partition, before: beforeOffset } = options
-  const answer = await callJson<{ logStart: number }>(
-    options.url,
-    `${topicPath(name)}/partitions/${partition}/trim`,
-    { method: 'POST', json: { beforeOffset } },
+  const params = { path: { topic: name, partition } }
+  const answer = await dataOf(
+    options.cluster.api.POST(`${TOPIC}/partitions/{partition}/trim`, { params, body: { beforeOffset } }),
   )
   output.line(
     options.json === true
@@ -140,13 +135,50 @@ async function remove(
   output: Output,
 ): Promise<void> {
   if (options.yes !== true) {
-    const count = recordCount(await getTopic(options.url, name))
+    const count = recordCount(await getTopic(options.cluster, name))
     const records = count === undefined ? 'records, which cannot be counted now' : countText(count, 'record')
-    const where = await whichCluster(options.url)
+    const where = await whichCluster(options.cluster)
     throw new CommandError(EXIT.usage, `Deleting ${name} from ${where} permanently removes its ${records}.`, {
       hint: `To confirm, run: synod topic delete ${name} --yes`,
     })
   }
-  await call(options.url, topicPath(name), { method: 'DELETE' })
+  await options.cluster.api.DELETE(TOPIC, { params: { path: { topic: name } } })
   output.line(options.json === true ? JSON.stringify({ deleted: name }) : `Deleted ${name}.`)
+}
+
+function addExport(topic: Command, output: Output): void {
+  withClientOptions(
+    topic
+      .command('export')
+      .description('write the records of a topic, one JSON object per line')
+      .argument('<name>'),
+  )
+    .option(
+      '--from <position>',
+      'earliest, an offset, 0@17,1@12, -N or time:2026-01-31T12:00:00Z',
+      'earliest',
+    )
+    .option('--until <position>', 'stop before this position; same forms as --from', 'latest')
+    .option('--partition <number>', 'only this partition', wholeNumber)
+    .option('-o, --output <file>', 'file to create (default: standard output)')
+    .option('--resume', 'resume an interrupted export into a file')
+    .option('--local', 'export what one broker has; works without a majority')
+    .addOption(retrySecondsOption())
+    .action((name: string, options: ExportOptions) => exportTopic(name, options, output))
+}
+
+function addImport(topic: Command, output: Output): void {
+  withClientOptions(
+    topic
+      .command('import')
+      .description('store the records of an export; repeating an import creates no duplicates')
+      .argument('<name>')
+      .argument('[file]', 'file written by topic export (default: standard input)'),
+  )
+    .option('--id <id>', 'identifies the import when it is repeated (default: a hash of the file)')
+    .option('--repartition', 'choose partitions by key and ignore those in the file')
+    .addOption(retrySecondsOption())
+    .action((name: string, file: string | undefined, options: ImportOptions) =>
+      importTopic(name, file, options, output),
+    )
 }

@@ -1,14 +1,13 @@
-import { SynodError } from '../../base/errors.ts'
 import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
-import { loadConfig } from '../../broker/config/config.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { SynodError } from '../../base/errors.ts'
 import { brokerId } from '../../base/ids.ts'
+import { loadConfig } from '../../broker/config/config.ts'
 import { recoveryJson } from '../../services/metadata/port/operation.ts'
-import { CommandError, EXIT } from '../process/errors.ts'
+import { asCommandError, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { recoveryText } from '../recovery-text.ts'
-import { asCommandError } from '../start-failure.ts'
-import { withRecoveryOptions, type RecoveryOptions } from './cluster.ts'
+import { recoveryText, withRecoveryOptions, type RecoveryOptions } from './cluster.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
 interface Options extends RecoveryOptions {
@@ -16,7 +15,7 @@ interface Options extends RecoveryOptions {
   readonly json?: boolean
 }
 
-export function addCommand(program: Command, output: Output): void {
+export function addUnsafeRecover(program: Command, output: Output): void {
   const command = withRecoveryOptions(program.command('unsafe-recover'))
     .description('like `cluster recover`, for a stopped broker: it runs that broker until the recovery ends')
     .option('--json', 'print JSON')
@@ -32,9 +31,12 @@ async function recover(options: Options, flags: ConfigFlags, output: Output): Pr
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
     const by = `${userInfo().username}@${hostname()}`
     const lost = options.lost?.map(brokerId)
-    const recovery = recoveryJson(await recoverUnsafely(config, { isDryRun, lost, by }))
+    // As text, it is the response of the API: members that are undefined are left out.
+    const json = JSON.stringify(recoveryJson(await recoverUnsafely(config, { isDryRun, lost, by })))
     output.line(
-      options.json === true ? JSON.stringify(recovery) : recoveryText(recovery, 'synod unsafe-recover …'),
+      options.json === true
+        ? json
+        : recoveryText(JSON.parse(json) as Schemas['Recovery'], 'synod unsafe-recover …'),
     )
   } catch (error) {
     if (!(error instanceof SynodError) || error.code === 'invalid-config') throw asCommandError(error)

@@ -1,12 +1,12 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { parseDuration, POSITIONS, wholeNumber } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText, durationText } from '../process/output.ts'
+import { countText, durationText } from '../process/text.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
 import { resultLine, type Report } from '../worker/record-results.ts'
-import { WorkerOutput } from '../worker/worker-output.ts'
-import { WorkerStop } from '../worker/worker-stop.ts'
-import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from '../process/arguments.ts'
+import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
+import { withClientOptions } from './options.ts'
 
 interface WorkOptions extends WorkerOptions {
   /** In milliseconds. */
@@ -52,7 +52,7 @@ output. None of this uses an attempt. Commands die with their worker.
 Example:
   synod work orders --group mailer --mode queue --concurrency 4 -- ./send-mail`
 
-export function addCommand(program: Command): void {
+export function addWork(program: Command): void {
   withClientOptions(
     program
       .command('work')

@@ -1,8 +1,19 @@
-import { readCluster, type ClusterJson } from '../commands/cluster.ts'
+// Watches the brokers of a dev cluster: until they are ready, and then for changes.
+import { majority } from '../../base/majority.ts'
+import { readCluster } from '../client/calls.ts'
+import { ClusterClient } from '../client/cluster-client.ts'
+import { NO_CREDENTIALS } from '../client/credentials.ts'
 import { isUnauthenticated } from '../client/errors.ts'
+import { probeReadiness } from '../client/probe.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+
+interface ClusterState {
+  readonly controller: string | undefined
+  readonly brokers: readonly { readonly id: string; readonly state: string; readonly leaderCount: number }[]
+}
 
 /** Describes each difference between two views of the cluster. */
-export function changesBetween(before: ClusterJson, after: ClusterJson): string[] {
+export function changesBetween(before: ClusterState, after: ClusterState): string[] {
   const changes: string[] = []
   for (const broker of after.brokers) {
     const earlier = before.brokers.find((each) => each.id === broker.id)
@@ -20,7 +31,7 @@ export function changesBetween(before: ClusterJson, after: ClusterJson): string[
   return changes
 }
 
-function leaderText(cluster: ClusterJson): string {
+function leaderText(cluster: ClusterState): string {
   return cluster.brokers.map(({ id, leaderCount }) => `broker ${id}: ${leaderCount}`).join(', ')
 }
 
@@ -33,10 +44,14 @@ const POLL_TIMEOUT_MS = 900
 /** Polls the cluster and reports changes. Failed polls are skipped, because the supervisor reports broker exits. */
 export function watchCluster(
   urls: () => readonly string[],
-  options: { readonly everyMs: number; readonly onChange: (change: string) => void },
+  options: {
+    readonly key?: string | undefined
+    readonly everyMs: number
+    readonly onChange: (change: string) => void
+  },
 ): Watch {
-  let before: ClusterJson | undefined
-  const probe = () => readFromAny(urls())
+  let before: ClusterState | undefined
+  const probe = () => readFromAny(urls(), options.key)
   const watch = poll({ afterMs: 0, everyMs: options.everyMs }, probe, (after) => {
     if (after === undefined) return
     if (after === 'refused') {
@@ -50,7 +65,7 @@ export function watchCluster(
 }
 
 /** Runs `probe` repeatedly, never concurrently. `onResult` is not called after `stop`. */
-export function poll<Result>(
+function poll<Result>(
   { afterMs, everyMs }: { readonly afterMs: number; readonly everyMs: number },
   probe: () => Promise<Result>,
   onResult: (result: Result) => void,
@@ -71,14 +86,75 @@ export function poll<Result>(
   }
 }
 
-async function readFromAny(urls: readonly string[]): Promise<ClusterJson | 'refused' | undefined> {
-  for (const url of urls) {
-    try {
-      return await readCluster(url, { timeoutMs: POLL_TIMEOUT_MS })
-    } catch (error) {
-      // After any other error, the next broker may respond.
-      if (isUnauthenticated(error)) return 'refused'
+async function readFromAny(
+  urls: readonly string[],
+  key: string | undefined,
+): Promise<ClusterState | 'refused' | undefined> {
+  if (urls.length === 0) return undefined
+  const cluster = new ClusterClient(urls, { ...NO_CREDENTIALS, key: () => key }).with({
+    tryMs: POLL_TIMEOUT_MS,
+  })
+  return readCluster(cluster).catch((error: unknown) => (isUnauthenticated(error) ? 'refused' : undefined))
+}
+
+interface SlowStartOptions {
+  /** By broker id. */
+  readonly urls: ReadonlyMap<string, string>
+  /** Report nothing for this long, because every start takes a moment. */
+  readonly afterMs: number
+  readonly everyMs: number
+  readonly report: (sentence: string) => void
+}
+
+/**
+ * Reports why brokers are not ready, once per reason. There is no timeout: replaying a large log or waiting for peers
+ * can take long.
+ */
+export function watchSlowStart({ urls, afterMs, everyMs, report }: SlowStartOptions): Watch {
+  const reported = new Map<string, string>()
+  const probe = () => Promise.all([...urls].map(async ([id, url]) => ({ id, why: await whyNotReady(url) })))
+  return poll({ afterMs, everyMs }, probe, (answers) => {
+    for (const { id, why } of answers) {
+      if (why === undefined || reported.get(id) === why) continue
+      reported.set(id, why)
+      report(`Broker ${id} is not ready yet: ${why}`)
     }
+  })
+}
+
+interface Started {
+  readonly id: string
+  readonly url: string
+}
+
+/**
+ * Resolves when all brokers are ready, or at the timeout if a majority is: a fenced broker stays unready until its next
+ * start, and the cluster works without it. Otherwise rejects with the brokers' reasons.
+ */
+export async function untilReady(brokers: readonly Started[], timeoutMs: number): Promise<void> {
+  const deadline = performance.now() + timeoutMs
+  const reasons = await Promise.all(brokers.map((broker) => waitForBroker(broker, deadline)))
+  const missing = reasons.filter((reason) => reason !== undefined)
+  if (brokers.length - missing.length >= majority(brokers.length)) return
+  throw new CommandError(
+    EXIT.unavailable,
+    `The cluster is not ready after ${timeoutMs / 1_000} s: ${missing.join(' ')}`,
+  )
+}
+
+/** Undefined as soon as the broker is ready. */
+async function waitForBroker({ id, url }: Started, deadline: number): Promise<string | undefined> {
+  for (;;) {
+    const why = await whyNotReady(url)
+    if (why === undefined) return undefined
+    if (performance.now() >= deadline) return `Broker ${id}: ${why}`
+    await new Promise((retry) => setTimeout(retry, 50))
   }
-  return undefined
+}
+
+/** Undefined if the broker is ready. */
+async function whyNotReady(url: string): Promise<string | undefined> {
+  const { broker, isReady, reason } = await probeReadiness(url, NO_CREDENTIALS)
+  if (isReady) return undefined
+  return reason ?? (broker !== undefined ? 'It gives no reason.' : 'It does not respond.')
 }

@@ -1,7 +1,66 @@
+// Finds out what a user of the dev cluster needs to get in, and says so.
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { countText, outColors } from '../process/output.ts'
-import { adminKeyPath, type DevAccess } from './admin-key.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import { isWellFormedKey } from '../../services/access/keys.ts'
+import { clusterSecretToken } from '../../services/access/tokens.ts'
+import { ClusterClient, dataOf } from '../client/cluster-client.ts'
+import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
+import { isUnauthenticated } from '../client/errors.ts'
+import { outColors } from '../process/output.ts'
+import { countText, shellWord } from '../process/text.ts'
 import type { RunningProcess } from './supervisor.ts'
+
+/** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */
+export type DevAccess = 'open' | 'admin-key' | 'own-key'
+
+export interface DevCluster {
+  readonly urls: readonly string[]
+  readonly folder: string
+  readonly host: string
+  /** In hex. */
+  readonly clusterSecret: string
+}
+
+const QUIET_RETRY = { seconds: 30, note: () => {} }
+
+function adminKeyPath(folder: string): string {
+  return join(folder, 'admin.key')
+}
+
+/**
+ * Beyond loopback, this creates a key unless `admin.key` holds a valid one. Returns that key for the further calls of this process.
+ * They do not use the cluster secret, because the audit log records each use.
+ */
+export async function prepareAccess({
+  urls,
+  folder,
+  host,
+  clusterSecret,
+}: DevCluster): Promise<{ readonly access: DevAccess; readonly key?: string }> {
+  const path = adminKeyPath(folder)
+  const apiWith = (key: ClientCredentials['key']) =>
+    new ClusterClient(urls, { ...NO_CREDENTIALS, key }).with({ retry: QUIET_RETRY }).api
+  const saved = existsSync(path) ? readFileSync(path, 'utf8').trim() : ''
+  try {
+    if (isWellFormedKey(saved)) {
+      await apiWith(() => saved).GET('/v1/whoami')
+      return { access: 'admin-key', key: saved }
+    }
+  } catch (error) {
+    if (!isUnauthenticated(error)) throw error
+  }
+  if (isLoopback(host)) {
+    const { isOpen } = await dataOf(apiWith(() => undefined).GET('/v1/whoami'))
+    return { access: isOpen ? 'open' : 'own-key' }
+  }
+  const api = apiWith(() => clusterSecretToken(Buffer.from(clusterSecret, 'hex')))
+  const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'dev', grants: ['admin'] } }))
+  // An existing file would keep its mode.
+  rmSync(path, { force: true })
+  writeFileSync(path, `${key}\n`, { mode: 0o600 })
+  return { access: 'admin-key', key }
+}
 
 /** The message shown when the cluster is ready: its addresses, and commands to copy. */
 export function welcomeText(running: readonly RunningProcess[], folder: string, access: DevAccess): string {
@@ -61,8 +120,4 @@ function keyLines(access: DevAccess, folder: string): string[] {
       `  export SYNOD_KEY=$(npx synod key create dev --grant admin --data ${shellWord(folder)})`,
     ),
   ]
-}
-
-function shellWord(text: string): string {
-  return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,18 +1,17 @@
 import { isLoopbackUrl } from '../../base/loopback.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import { checkLinks, isSending } from './links.ts'
-import type { BrokerView, ClusterView } from './views.ts'
+import type { BrokerView, ProbedCluster } from './probe.ts'
 
 /** Allows for network delay and for the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
 /** The smallest cluster or partition that tolerates a failure. */
 export const BROKERS_WANTED = 3
 
-export function checkCluster(cluster: ClusterView): readonly Finding[] {
+export function checkCluster(cluster: ProbedCluster): readonly Finding[] {
   return [...findingsOf(cluster)]
 }
 
-function* findingsOf(cluster: ClusterView): Generator<Finding> {
+function* findingsOf(cluster: ProbedCluster): Generator<Finding> {
   const { brokers } = cluster
   const hasController = brokers.some(({ report }) => report?.controller !== undefined)
   yield* checkController(cluster)
@@ -36,7 +35,7 @@ function* findingsOf(cluster: ClusterView): Generator<Finding> {
     )
 }
 
-function* checkController({ id, brokers }: ClusterView): Generator<Finding> {
+function* checkController({ id, brokers }: ProbedCluster): Generator<Finding> {
   const [controller, ...rivals] = new Set(brokers.flatMap(({ report }) => report?.controller ?? []))
   if (controller === undefined)
     return yield problem(
@@ -61,7 +60,11 @@ function healthy({ id, url, state, own }: BrokerView): Finding {
   return ok('cluster', `Broker ${id} is ${health} and ready. Its URL ${url} cannot be checked from here.`)
 }
 
-function* checkBroker(broker: BrokerView, cluster: ClusterView, hasController: boolean): Generator<Finding> {
+function* checkBroker(
+  broker: BrokerView,
+  cluster: ProbedCluster,
+  hasController: boolean,
+): Generator<Finding> {
   const { id, url, state, reason, pendingStore, report, own } = broker
   // Such a broker runs, so the advice to start or remove it would be wrong.
   if (own.tlsFailure !== undefined)
@@ -168,4 +171,53 @@ function fencedAdvice(isUnderWay: boolean, hasController: boolean): string {
 /** Removes a final period, so that the reason fits into another sentence. */
 function inSentence(reason: string): string {
   return reason.replace(/\.$/, '')
+}
+
+const FIREWALL =
+  'Check the firewall and the route between their internal ports, and that they use the same cluster secret.'
+const MTU =
+  'Compare the MTU of both machines with that of the tunnels and routers between them, and let ICMP "fragmentation needed" pass.'
+
+/** Whether the broker is known to send heartbeats. Only then does its silence at another broker point to the link. */
+function isSending({ id, report }: BrokerView, brokers: readonly BrokerView[]): boolean {
+  return (
+    report !== undefined ||
+    brokers.some((other) => other.id !== id && other.report?.unheard.includes(id) === false)
+  )
+}
+
+/** Compares what the brokers hear of each other, and names each link that fails, with its direction. */
+function* checkLinks(all: readonly BrokerView[]): Generator<Finding> {
+  const brokers = all.filter((broker) => isSending(broker, all))
+  const isLost = (from: BrokerView, to: BrokerView) => to.report?.unheard.includes(from.id) === true
+  const isCutOff = (one: BrokerView) =>
+    brokers.length > 2 &&
+    brokers.every((other) => other === one || (isLost(one, other) && isLost(other, one)))
+  for (const { id } of brokers.filter(isCutOff))
+    yield problem('network', `Broker ${id} runs, but is cut off from all other brokers.`, FIREWALL)
+  const connected = brokers.filter((broker) => !isCutOff(broker))
+  for (const [at, one] of connected.entries()) {
+    for (const other of connected.slice(at + 1)) {
+      const directions = [[one, other] as const, [other, one] as const]
+      const failures = [
+        [isLost, 'is down', FIREWALL],
+        [probed('drops-large'), 'drops large packets: small messages arrive, and 16 KiB do not', MTU],
+        [probed('no-response'), 'carries heartbeats, but no requests: it may drop large packets', MTU],
+      ] as const
+      for (const [fails, text, todo] of failures) {
+        const [first, second] = directions.filter(([from, to]) => fails(from, to))
+        if (first === undefined) continue
+        const link =
+          second === undefined
+            ? `from broker ${first[0].id} to broker ${first[1].id}`
+            : `between brokers ${one.id} and ${other.id}, in both directions,`
+        yield problem('network', `The link ${link} ${text}.`, todo)
+      }
+    }
+  }
+}
+
+function probed(wanted: string) {
+  return (from: BrokerView, to: BrokerView): boolean =>
+    from.failedProbes?.some(({ peer, outcome }) => peer === to.id && outcome === wanted) === true
 }

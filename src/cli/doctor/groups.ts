@@ -1,8 +1,8 @@
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { groupStateText } from '../client/calls.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { CommandError } from '../process/errors.ts'
-import type { GroupListJson } from '../group/group-api.ts'
-import { stateText } from '../commands/group/text.ts'
-import { callJson } from '../client/errors.ts'
-import { countText } from '../process/output.ts'
+import { countText } from '../process/text.ts'
 import { ok, warning, type Finding } from './finding.ts'
 
 const NAMED_MAX = 10
@@ -10,20 +10,23 @@ const NAMED_MAX = 10
 const TIMEOUT_MS = 15_000
 
 /** Reports the brokers' verdicts on the worst consumer groups, and counts the others. */
-export async function checkGroups(url: string): Promise<readonly Finding[]> {
+export async function checkGroups(cluster: ClusterClient): Promise<readonly Finding[]> {
   const unknown = (why: string) =>
     warning('groups', why, 'Repair the cluster if it has problems, then run: synod group list')
-  let list: GroupListJson
+  let list: Schemas['GroupList']
   try {
-    list = await callJson(url, `v1/groups?sort=state&limit=${NAMED_MAX}`, { timeoutMs: TIMEOUT_MS })
+    const { api } = cluster.with({ tryMs: TIMEOUT_MS })
+    list = await dataOf(api.GET('/v1/groups', { params: { query: { sort: 'state', limit: NAMED_MAX } } }))
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     return [unknown(`The state of the consumer groups is unknown. ${error.message}`)]
   }
-  const { items, totals, incomplete } = list
+  const { items, incomplete } = list
+  // The first page has the totals.
+  const totals = list.totals!
   const findings = items.flatMap(({ topic, name, verdict }): Finding[] => {
     const { level, message } = verdict
-    const sentence = `Group ${name} of ${topic}: ${stateText({ verdict })}. ${message}`
+    const sentence = `Group ${name} of ${topic}: ${groupStateText(verdict)}. ${message}`
     return level === 'ok'
       ? []
       : [{ about: 'groups', level, sentence, todo: `See: synod group show ${topic} ${name}` }]

@@ -4,7 +4,7 @@ import { access, constants, open, rm, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isPortFree } from '../dev/ports.ts'
 import { messageOf } from '../process/errors.ts'
-import { bytesText } from '../process/output.ts'
+import { bytesText } from '../process/text.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 const NODE_MIN = { major: 20, minor: 19 }

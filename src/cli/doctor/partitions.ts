@@ -1,22 +1,8 @@
-import type { ConditionName } from '../../base/observability/health.ts'
 import { inSyncNeeded } from '../../base/majority.ts'
-import type { PartitionJson } from '../client/calls.ts'
+import type { ConditionName } from '../../base/observability/health.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import type { BrokerHealth } from './views.ts'
-
-/** The settings of a topic that can make it refuse writes. */
-export interface TopicRules {
-  readonly minInSync?: number | null
-  readonly retentionBytes?: number | null
-  readonly onFull?: string
-  readonly closed?: boolean
-}
-
-export interface PartitionView extends PartitionJson {
-  readonly topic: string
-  readonly config?: TopicRules
-}
+import type { BrokerHealth, PartitionView } from './probe.ts'
 
 interface Check {
   readonly level: typeof problem
@@ -111,11 +97,11 @@ function reportsOf(condition: ConditionName | undefined, brokers: readonly Broke
 }
 
 function hasLeader({ leader }: PartitionView): boolean {
-  return leader !== undefined && leader !== null
+  return leader !== undefined
 }
 
 /** Only the leader knows which replicas are in sync. */
-function isKnown(partition: PartitionView): partition is PartitionView & { inSync: readonly string[] } {
+function isKnown(partition: PartitionView): partition is PartitionView & { inSync: string[] } {
   return hasLeader(partition) && Array.isArray(partition.inSync)
 }
 

@@ -1,10 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { readCluster } from '../commands/cluster.ts'
+import { checkStop, readCluster, stopCheckText } from '../client/calls.ts'
+import type { ClusterClient } from '../client/cluster-client.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { checkStop, stopCheckText } from '../stop-check.ts'
 import { accountFile, callKubernetes, KubernetesError } from './api.ts'
-import { nextStep, type BrokerPod, type Pods, type ClusterView } from './next-step.ts'
 
 interface StatefulSetJson {
   readonly metadata: { readonly generation: number }
@@ -45,15 +44,16 @@ const ASK_TIMEOUT_MS = 5_000
  */
 export class Rollout {
   readonly #name: string
-  readonly #port: string
+  readonly #cluster: ClusterClient
   readonly #output: Output
   readonly #namespace = accountFile('namespace')
   readonly #objects = `/api/v1/namespaces/${this.#namespace}`
   #isIdRecorded = false
 
-  constructor(statefulSet: string, publicPort: string, output: Output) {
+  /** The pods are reached with the credentials of `cluster`, and at its port. */
+  constructor(statefulSet: string, cluster: ClusterClient, output: Output) {
     this.#name = statefulSet
-    this.#port = publicPort
+    this.#cluster = cluster
     this.#output = output
   }
 
@@ -76,7 +76,7 @@ export class Rollout {
   async #round(): Promise<string | undefined> {
     const pods = await this.#readPods()
     if (pods === undefined) return 'Waiting. Kubernetes has not processed the change yet.'
-    const view = await askBrokers(pods.pods)
+    const view = await askBrokers(this.#cluster, pods.pods)
     if (typeof view !== 'string' && !this.#isIdRecorded) await this.#recordId(view.clusterId)
     const step = await nextStep(pods, view)
     if (step.kind === 'done') return undefined
@@ -95,7 +95,7 @@ export class Rollout {
     const pods = items.map(({ metadata: pod, status: { conditions = [] } }) => ({
       name: pod.name,
       uid: pod.uid,
-      url: `https://${pod.name}.${spec.serviceName}.${this.#namespace}.svc:${this.#port}`,
+      url: `https://${pod.name}.${spec.serviceName}.${this.#namespace}.svc:${new URL(this.#cluster.url).port}`,
       broker: Number(pod.labels['apps.kubernetes.io/pod-index']),
       isOutdated: pod.labels['controller-revision-hash'] !== status.updateRevision,
       isReady: conditions.some((each) => each.type === 'Ready' && each.status === 'True'),
@@ -142,15 +142,17 @@ export class Rollout {
 
 /** Asks the ready pods first. Returns the reason if no broker knows a controller. */
 async function askBrokers(
+  cluster: ClusterClient,
   pods: readonly Pod[],
-): Promise<(ClusterView & { readonly clusterId: string }) | string> {
+): Promise<(BrokersReport & { readonly clusterId: string }) | string> {
   const reasons: string[] = []
   for (const { name, url } of pods.toSorted((a, b) => Number(b.isReady) - Number(a.isReady))) {
     try {
-      const { id, controller, brokers } = await readCluster(url, { timeoutMs: ASK_TIMEOUT_MS })
+      const asked = cluster.at([url]).with({ tryMs: ASK_TIMEOUT_MS })
+      const { id, controller, brokers } = await readCluster(asked)
       const running = brokers.filter(({ state }) => state !== 'dead').map((broker) => Number(broker.id))
       const obstacleToStop = async (broker: number) => {
-        const check = await checkStop(url, broker)
+        const check = await checkStop(asked, broker)
         return check.safe ? undefined : stopCheckText(broker, check)
       }
       if (controller !== undefined) return { clusterId: id, running, obstacleToStop }
@@ -160,4 +162,77 @@ async function askBrokers(
     }
   }
   return ['No broker reports a controller.', ...reasons].join('\n  ')
+}
+
+interface BrokerPod {
+  readonly name: string
+  readonly broker: number
+  /** It runs an earlier image or earlier settings. */
+  readonly isOutdated: boolean
+  readonly isReady: boolean
+  readonly isTerminating: boolean
+}
+
+/** What Kubernetes reports. */
+interface Pods<Pod> {
+  readonly pods: readonly Pod[]
+  readonly replicas: number
+  /** How many pods have been ready for `minReadySeconds`. */
+  readonly available: number
+}
+
+/** What a broker that knows a controller reports. */
+interface BrokersReport {
+  /** The members that are not dead. */
+  readonly running: readonly number[]
+  /** Why the broker must not stop now, or undefined if it may. */
+  obstacleToStop(broker: number): Promise<string | undefined>
+}
+
+type Step<Pod> =
+  | { readonly kind: 'restart'; readonly pod: Pod; readonly reason: string }
+  | { readonly kind: 'wait'; readonly reason: string }
+  | { readonly kind: 'done' }
+
+/** Fewer brokers have no majority without one of them. */
+const REPLICAS_TO_SPARE_ONE = 3
+
+/**
+ * Chooses the next step of a rollout (docs/kubernetes.md#upgrading). Broken pods go first, because the new version may be their
+ * fix. A working pod restarts only while all others work, so a bad version stops at its first pod. `view` is the reason
+ * if there is none.
+ */
+export async function nextStep<Pod extends BrokerPod>(
+  { pods, replicas, available }: Pods<Pod>,
+  view: BrokersReport | string,
+): Promise<Step<Pod>> {
+  const wait = (reason: string) => ({ kind: 'wait', reason }) as const
+  const restart = (pod: Pod, reason: string) => ({ kind: 'restart', pod, reason }) as const
+  const outdated = pods
+    .filter((pod) => pod.isOutdated && !pod.isTerminating)
+    .sort((a, b) => b.broker - a.broker)
+  const broken = outdated.filter((pod) => !pod.isReady)
+
+  if (typeof view === 'string') {
+    // Kubernetes must agree that the cluster is down: a network policy may only keep this pod from the brokers.
+    const isDown = !pods.some((pod) => pod.isReady)
+    return isDown && broken[0] !== undefined ? restart(broken[0], 'no broker works') : wait(view)
+  }
+  const dead = broken.find((pod) => !view.running.includes(pod.broker))
+  if (dead !== undefined) return restart(dead, 'its broker is down already')
+
+  // A terminating broker can still be in sync, so the stop check would count on it.
+  const leaving = pods.find((pod) => pod.isTerminating)
+  if (leaving !== undefined) return wait(`Pod ${leaving.name} is terminating.`)
+  if (broken.length === 0) {
+    const unready = pods.filter((pod) => !pod.isReady).map((pod) => pod.name)
+    if (unready.length > 0) return wait(`Not ready: ${unready.join(', ')}. See the log of each.`)
+    if (Math.min(pods.length, available) < replicas)
+      return wait('A pod is missing, or has only just become ready.')
+  }
+  const pod = broken[0] ?? outdated[0]
+  if (pod === undefined) return { kind: 'done' }
+  if (replicas < REPLICAS_TO_SPARE_ONE) return restart(pod, 'with so few brokers, writes pause in any case')
+  const obstacle = await view.obstacleToStop(pod.broker)
+  return obstacle === undefined ? restart(pod, 'writes continue without it') : wait(obstacle)
 }

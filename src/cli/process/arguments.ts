@@ -1,37 +1,9 @@
-import { InvalidArgumentError, Option, type Command } from 'commander'
-import { isLoopbackUrl } from '../../base/loopback.ts'
-import { DEFAULT_URL } from '../client/errors.ts'
+// Parsers of the values on a command line.
+import { InvalidArgumentError, Option } from 'commander'
+import { CommandError, EXIT } from './errors.ts'
 
 /** Where a consumer group can start. */
 export const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
-
-/** Options of every command that calls a cluster. */
-export interface ClientOptions {
-  readonly url: string
-  readonly json?: boolean
-}
-
-export function withClientOptions(command: Command): Command {
-  return command
-    .addOption(
-      new Option('--url <url>', 'any broker of the cluster')
-        .env('SYNOD_URL')
-        .default(DEFAULT_URL)
-        .argParser(brokerUrl),
-    )
-    .option('--json', 'print JSON')
-}
-
-/** The scheme is optional. For another machine it is https, so that leaving it out cannot reveal the key. */
-function brokerUrl(text: string): string {
-  const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
-  if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
-    throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
-  // `fetch` rejects credentials with an error that would look like an unreachable broker.
-  if (new URL(url).username !== '' || new URL(url).password !== '')
-    throw new InvalidArgumentError('A user and password in the URL are not supported.')
-  return url
-}
 
 export function wholeNumber(text: string): number {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError(`'${text}' is not a whole number.`)
@@ -79,4 +51,20 @@ export function setting(
       ? (JSON.parse(value) as unknown)
       : (sizeOf(value) ?? value),
   }
+}
+
+/** Parses `0@17,1@12` into offsets by partition. Undefined for other kinds of position. */
+export function parseOffsets(position: string): Map<number, number> | undefined {
+  if (!position.includes('@')) return undefined
+  const offsets = new Map<number, number>()
+  for (const pair of position.split(',')) {
+    const match = /^(\d{1,5})@(\d{1,15})$/.exec(pair)
+    if (match === null || offsets.has(Number(match[1])))
+      throw new CommandError(
+        EXIT.usage,
+        `Invalid position '${pair}'. Use one offset per partition: 0@17,1@12.`,
+      )
+    offsets.set(Number(match[1]), Number(match[2]))
+  }
+  return offsets
 }

@@ -51,11 +51,6 @@ export class LineSource {
     return this.#lines.splice(0, count)
   }
 
-  /** Cancels the stream, ignoring a failure that has not been read yet. */
-  async close(): Promise<void> {
-    await this.#chunks.return?.().catch(() => undefined)
-  }
-
   async #read(): Promise<void> {
     const chunk = await this.#chunks.next()
     if (chunk.done === true) {

@@ -1,20 +1,18 @@
-import { existsSync } from 'node:fs'
-import type { Command } from 'commander'
+import { existsSync, readFileSync } from 'node:fs'
+import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { checkSameTopic, getTopic, resolveOffset } from '../client/calls.ts'
+import type { ClusterClient } from '../client/cluster-client.ts'
+import { keepTrying } from '../client/patience.ts'
+import { parseOffsets } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { countText, type Output } from '../process/output.ts'
+import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
-import { checkSameTopic, parseOffsets, streamRecords } from '../client/records.ts'
-import { retryFor } from '../client/patience.ts'
-import { getTopic, resolveOffset, type TopicJson } from '../client/calls.ts'
-import { ExportFile, readProgress, type ExportRange } from './export-file.ts'
-import {
-  retrySecondsOption,
-  wholeNumber,
-  withClientOptions,
-  type ClientOptions,
-} from '../process/arguments.ts'
+import { countText } from '../process/text.ts'
 
-export interface ExportOptions extends ClientOptions {
+export interface ExportOptions {
+  readonly cluster: ClusterClient
+  readonly json?: boolean
   readonly from: string
   readonly until: string
   readonly partition?: number
@@ -24,42 +22,22 @@ export interface ExportOptions extends ClientOptions {
   readonly retrySeconds: number
 }
 
-export function addExport(topic: Command, output: Output): void {
-  withClientOptions(
-    topic
-      .command('export')
-      .description('write the records of a topic, one JSON object per line')
-      .argument('<name>'),
-  )
-    .option(
-      '--from <position>',
-      'earliest, an offset, 0@17,1@12, -N or time:2026-01-31T12:00:00Z',
-      'earliest',
-    )
-    .option('--until <position>', 'stop before this position; same forms as --from', 'latest')
-    .option('--partition <number>', 'only this partition', wholeNumber)
-    .option('-o, --output <file>', 'file to create (default: standard output)')
-    .option('--resume', 'resume an interrupted export into a file')
-    .option('--local', 'export what one broker has; works without a majority')
-    .addOption(retrySecondsOption())
-    .action((name: string, options: ExportOptions) => exportTopic(name, options, output))
-}
-
 /** Errors: `usage` if the file exists or the options conflict, `refused` if records are trimmed during the export. */
 export async function exportTopic(name: string, options: ExportOptions, output: Output): Promise<void> {
-  const { url, output: path, resume = false, retrySeconds } = options
+  const { output: path, resume = false } = options
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   if (path === undefined && resume) throw new CommandError(EXIT.usage, '--resume requires --output.')
   const saved = path !== undefined && resume ? readProgress(path) : undefined
   if (path !== undefined && resume && saved === undefined && existsSync(path))
     return output.note(`Nothing to do: ${path} is complete.`)
-  const topic = await retryFor(retrySeconds, output, () => getTopic(url, name))
+  const topic = await getTopic(cluster, name)
   if (saved !== undefined && (saved.topicId !== topic.id || saved.topic !== name))
     throw new CommandError(
       EXIT.refused,
       `${path} is an export of another topic, not of the current ${name}.`,
       { hint: 'Export into a new file.' },
     )
-  const ranges = saved?.ranges ?? (await resolveRanges(topic, options, output))
+  const ranges = saved?.ranges ?? (await resolveRanges(topic, { ...options, cluster }))
   let file: ExportFile | undefined
   if (path !== undefined)
     file =
@@ -68,8 +46,7 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
         : await ExportFile.resume(path, saved)
   try {
     const recordCount = await copy(name, ranges, file, options, output)
-    const hint = 'The output may mix records of both topics. Export again.'
-    await retryFor(retrySeconds, output, () => checkSameTopic(url, topic, hint))
+    await checkSameTopic(cluster, topic, 'The output may mix records of both topics. Export again.')
     if (file === undefined) return
     await file.finish()
     output.line(
@@ -83,16 +60,12 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
 }
 
 /** Resolves both ends to offsets first, so that records appended later are not exported. */
-async function resolveRanges(
-  topic: TopicJson,
-  options: ExportOptions,
-  output: Output,
-): Promise<ExportRange[]> {
+async function resolveRanges(topic: Schemas['Topic'], options: ExportOptions): Promise<ExportRange[]> {
   const offsetOf = async (partition: number, position: string, ifUnlisted: string): Promise<number> => {
     const listed = parseOffsets(position)
-    const query = { at: listed === undefined ? position : ifUnlisted, linearizable: String(!options.local) }
-    const resolve = () => resolveOffset(options.url, topic.name, partition, query)
-    return listed?.get(partition) ?? (await retryFor(options.retrySeconds, output, resolve))
+    const at = listed === undefined ? position : ifUnlisted
+    const query = { at, linearizable: options.local === true ? 'false' : 'true' } as const
+    return listed?.get(partition) ?? resolveOffset(options.cluster, { topic: topic.name, partition }, query)
   }
   const ranges: ExportRange[] = []
   const all = topic.partitions.map(({ partition }) => partition)
@@ -118,12 +91,13 @@ async function copy(
   const copyRange = async (range: ExportRange, onProgress: () => void): Promise<void> => {
     const { partition, untilOffset } = range
     if (range.nextOffset >= untilOffset) return
-    const request = { url: options.url, from: String(range.nextOffset), follow: false, partition }
-    for await (const records of streamRecords(name, request)) {
-      const lines = records.slice(0, untilOffset - range.nextOffset).map(({ offset, line }, index) => {
-        if (offset === range.nextOffset + index) return line
-        throw new CommandError(EXIT.internal, `Expected offset ${range.nextOffset + index}, got ${offset}.`)
-      })
+    for await (const records of options.cluster.stream(name, { from: String(range.nextOffset), partition })) {
+      const lines = records
+        .slice(0, untilOffset - range.nextOffset)
+        .map(({ record: { offset }, line }, index) => {
+          if (offset === range.nextOffset + index) return line
+          throw new CommandError(EXIT.internal, `Expected offset ${range.nextOffset + index}, got ${offset}.`)
+        })
       if (file === undefined) for (const line of lines) output.line(line)
       await (file?.write(lines) ?? output.drained())
       range.nextOffset += lines.length
@@ -139,7 +113,9 @@ async function copy(
   }
   try {
     for (const range of ranges)
-      await retryFor(options.retrySeconds, output, (onProgress) => copyRange(range, onProgress))
+      await keepTrying({ seconds: options.retrySeconds, note: output.note }, (onProgress) =>
+        copyRange(range, onProgress),
+      )
     return recordCount
   } catch (error) {
     await file?.checkpoint(ranges).catch(() => undefined)
@@ -147,4 +123,135 @@ async function copy(
   } finally {
     bar?.stop()
   }
+}
+
+/** The records of one partition that are not exported yet. */
+interface ExportRange {
+  readonly partition: number
+  nextOffset: number
+  /** Exclusive. */
+  readonly untilOffset: number
+}
+
+/** Stored next to the export file until the export is complete. */
+interface ExportProgress {
+  readonly topic: string
+  /** Distinguishes a re-created topic with the same name. */
+  readonly topicId: string
+  readonly ranges: readonly ExportRange[]
+  /** The file size at the checkpoint. Resuming truncates the file to this size. */
+  readonly bytes: number
+}
+
+/** After a crash, about this many bytes at most are exported again. */
+const CHECKPOINT_BYTES = 16 * 1024 * 1024
+/** Records may be confidential, so only their owner can read the files. */
+const PRIVATE = 0o600
+
+function progressFile(file: string): string {
+  return `${file}.progress`
+}
+
+/** The progress of an interrupted export, if there is one. Errors: `dataFolder` if it is unreadable. */
+function readProgress(file: string): ExportProgress | undefined {
+  const path = progressFile(file)
+  if (!existsSync(path)) return undefined
+  try {
+    const progress = JSON.parse(readFileSync(path, 'utf8')) as ExportProgress
+    if (Array.isArray(progress.ranges) && Number.isSafeInteger(progress.bytes)) return progress
+  } catch {
+    // Reported below, like any other invalid content.
+  }
+  throw new CommandError(EXIT.dataFolder, `${path} is not a valid progress file.`, {
+    hint: `Remove it and ${file}, and export again.`,
+  })
+}
+
+/** An export file that can be resumed after a crash at any moment. */
+class ExportFile {
+  readonly #path: string
+  readonly #handle: FileHandle
+  #saved: ExportProgress
+  #bytes: number
+
+  private constructor(path: string, saved: ExportProgress, handle: FileHandle) {
+    this.#path = path
+    this.#handle = handle
+    this.#saved = saved
+    this.#bytes = saved.bytes
+  }
+
+  /** Never overwrites a file. Saves the progress first, because a file without progress counts as complete. */
+  static async create(path: string, progress: ExportProgress): Promise<ExportFile> {
+    if (existsSync(path))
+      throw new CommandError(EXIT.usage, `${path} already exists.`, {
+        hint: 'Choose another file, or continue an interrupted export with --resume.',
+      })
+    try {
+      await writeProgress(path, progress)
+      return new ExportFile(path, progress, await open(path, 'wx', PRIVATE))
+    } catch (error) {
+      throw unwritable(path, error)
+    }
+  }
+
+  static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
+    // The export may have been interrupted before it created the file.
+    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE).catch((error: unknown) => {
+      throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
+    })
+    const { size } = await handle.stat()
+    if (size < progress.bytes) {
+      await handle.close()
+      throw new CommandError(
+        EXIT.dataFolder,
+        `${path} is shorter than it was when the export was interrupted.`,
+        { hint: `Remove it and ${progressFile(path)}, and export again.` },
+      )
+    }
+    await handle.truncate(progress.bytes)
+    return new ExportFile(path, progress, handle)
+  }
+
+  async write(lines: readonly string[]): Promise<void> {
+    const bytes = Buffer.from(`${lines.join('\n')}\n`)
+    // A write may be partial.
+    for (let at = 0; at < bytes.length;) {
+      const { bytesWritten } = await this.#handle.write(bytes, at, bytes.length - at, this.#bytes + at)
+      at += bytesWritten
+    }
+    // Count only complete writes, so that a checkpoint after a failed write excludes its partial lines.
+    this.#bytes += bytes.length
+  }
+
+  get isCheckpointDue(): boolean {
+    return this.#bytes - this.#saved.bytes >= CHECKPOINT_BYTES
+  }
+
+  /** Syncs the file and saves the remaining ranges. */
+  async checkpoint(ranges: readonly ExportRange[]): Promise<void> {
+    await this.#handle.datasync()
+    this.#saved = { ...this.#saved, ranges, bytes: this.#bytes }
+    await writeProgress(this.#path, this.#saved)
+  }
+
+  async finish(): Promise<void> {
+    await this.#handle.datasync()
+    await rm(progressFile(this.#path), { force: true })
+  }
+
+  close(): Promise<void> {
+    return this.#handle.close()
+  }
+}
+
+/** Replaces the progress file atomically. */
+async function writeProgress(path: string, progress: ExportProgress): Promise<void> {
+  const draft = `${progressFile(path)}.new`
+  await writeFile(draft, JSON.stringify(progress), { flush: true, mode: PRIVATE })
+  await rename(draft, progressFile(path))
+}
+
+function unwritable(path: string, cause: unknown, hint?: string): CommandError {
+  return new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(cause)}.`, { hint, cause })
 }

@@ -1,44 +1,42 @@
+/*
+ * `synod topic import`. Each record is numbered within its partition, so the cluster recognizes what an earlier run has stored.
+ * DESIGN.md says why this sends batches, and not one ingest.
+ */
 import { createHash, randomUUID } from 'node:crypto'
-import type { Command } from 'commander'
-import { CommandError, EXIT } from '../process/errors.ts'
-import { LineSource } from '../process/line-source.ts'
-import { countText, type Output } from '../process/output.ts'
-import { recordProgressBar } from '../process/progress-bar.ts'
-import { Chunks, type Chunk } from './chunks.ts'
-import { bytesOf, checkFile, recordsOf, repeatableSize } from './import-file.ts'
-import type { ImportedRecord, Placement } from './record-line.ts'
-import { sendChunk, type Counts } from './send-chunk.ts'
-import { retryFor } from '../client/patience.ts'
-import { retrySecondsOption, withClientOptions, type ClientOptions } from '../process/arguments.ts'
+import { createReadStream, statSync } from 'node:fs'
 import { getTopic } from '../client/calls.ts'
+import type { ClusterClient } from '../client/cluster-client.ts'
+import { isProblemWith } from '../client/errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
+import type { Output } from '../process/output.ts'
+import { recordProgressBar } from '../process/progress-bar.ts'
+import { countText } from '../process/text.ts'
+import { postRecords, recordOfLine, type ImportedRecord, type ImportPlacement } from './record-line.ts'
 
-export interface ImportOptions extends ClientOptions {
+export interface ImportOptions {
+  readonly cluster: ClusterClient
+  readonly json?: boolean
   readonly id?: string
   readonly repartition?: boolean
   readonly retrySeconds: number
 }
 
-/** Keeps a chunk well below the broker's request limit of 4 MiB. */
-const BOUNDS = { recordsMax: 1_000, bytesMax: 1024 * 1024, waitingBytesMax: 16 * 1024 * 1024 }
-const ID_PATTERN = /^[\x21-\x7e]{1,64}$/
-
-export function addImport(topic: Command, output: Output): void {
-  withClientOptions(
-    topic
-      .command('import')
-      .description('store the records of an export; repeating an import creates no duplicates')
-      .argument('<name>')
-      .argument('[file]', 'file written by topic export (default: standard input)'),
-  )
-    .option('--id <id>', 'identifies the import when it is repeated (default: a hash of the file)')
-    .option('--repartition', 'choose partitions by key and ignore those in the file')
-    .addOption(retrySecondsOption())
-    .action((name: string, file: string | undefined, options: ImportOptions) =>
-      importTopic(name, file, options, output),
-    )
+interface Counts {
+  storedCount: number
+  /** Records that an earlier run stored. */
+  knownCount: number
 }
 
-async function importTopic(
+/** Consecutive records of one partition and one producer. They go in one request. */
+type Batch = readonly [ImportedRecord, ...ImportedRecord[]]
+
+/** About this much is read, and then sent to all its partitions at once. */
+const ROUND_BYTES = 16 * 1024 * 1024
+const ID_PATTERN = /^[\x21-\x7e]{1,64}$/
+
+/** Reads `file`, or else standard input. Reports the stored records even after a failure. */
+export async function importTopic(
   name: string,
   file: string | undefined,
   options: ImportOptions,
@@ -47,90 +45,129 @@ async function importTopic(
   if (options.id !== undefined && !ID_PATTERN.test(options.id))
     throw new CommandError(EXIT.usage, `Invalid id '${options.id}'. Use 1 to 64 visible ASCII characters.`)
   const sizeBytes = file === undefined ? undefined : repeatableSize(file)
-  const placement = await placementOf(name, options, output)
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const { partitions, config } = await getTopic(cluster, name)
+  const placement = {
+    partitionCount: partitions.length,
+    partitioner: config.partitioner,
+    isRepartitioned: options.repartition === true,
+    keylessCount: 0,
+  }
   const contentId =
     file === undefined || sizeBytes === undefined ? undefined : await checkFile(file, placement)
   const id = options.id ?? contentId ?? `import-${randomUUID()}`
   const isIdRandom = options.id === undefined && contentId === undefined
   const again = `To resume, run the same import again${isIdRandom ? ` with --id ${id}` : ''}.`
-  const input = file === undefined ? process.stdin : bytesOf(file)
-  await importRecords(name, { input, id, placement, again, sizeBytes }, options, output)
+  const loader = new Loader(cluster, name, { named: id, chosen: idOfChosen(id, placement) }, again)
+  const source = new LineSource(file === undefined ? process.stdin : bytesOf(file))
+  const bar = sizeBytes === undefined && process.stdin.isTTY ? undefined : recordProgressBar(sizeBytes)
+  try {
+    let round: ImportedRecord[] = []
+    let sentBytes = 0
+    for await (const records of recordsOf(source, placement)) {
+      round.push(...records)
+      if (source.bytesRead - sentBytes < ROUND_BYTES) continue
+      await loader.store(round)
+      round = []
+      sentBytes = source.bytesRead
+      bar?.update(sentBytes, { recordCount: loader.counts.storedCount })
+    }
+    await loader.store(round)
+  } finally {
+    bar?.stop()
+    report(name, id, loader.counts, options, output)
+  }
 }
 
-export async function placementOf(name: string, options: ImportOptions, output: Output): Promise<Placement> {
-  const { partitions, config } = await retryFor(options.retrySeconds, output, () =>
-    getTopic(options.url, name),
-  )
-  const partitioner = config['partitioner'] === 'murmur2' ? 'murmur2' : 'crc32'
-  return {
-    partitionCount: partitions.length,
-    partitioner,
-    isRepartitioned: options.repartition === true,
-    keylessCount: 0,
+/** Numbers records, and stores each exactly once. */
+class Loader {
+  readonly counts: Counts = { storedCount: 0, knownCount: 0 }
+  readonly #cluster: ClusterClient
+  readonly #topic: string
+  readonly #producerIds: Readonly<Record<'named' | 'chosen', string>>
+  readonly #resumeHint: string
+  /** The next sequence number, by producer id and partition. */
+  readonly #seqs = new Map<string, number>()
+
+  /** The producer `named` is for records with an explicit partition, `chosen` for those that the import places. */
+  constructor(
+    cluster: ClusterClient,
+    topic: string,
+    producerIds: Record<'named' | 'chosen', string>,
+    resumeHint: string,
+  ) {
+    this.#cluster = cluster
+    this.#topic = topic
+    this.#producerIds = producerIds
+    this.#resumeHint = resumeHint
   }
+
+  /** Sends partitions concurrently, each in order. */
+  async store(records: readonly ImportedRecord[]): Promise<void> {
+    await settled(
+      batchesByPartition(records).map(async (batches) => {
+        for (const batch of batches)
+          await this.#send(batch).catch((error: unknown) => {
+            throw atLines(error, batch, this.#resumeHint)
+          })
+      }),
+    )
+  }
+
+  /** Errors: 'sequence-gap' if the cluster lacks earlier records of this producer. */
+  async #send(batch: Batch): Promise<void> {
+    const [{ partition, isChosen }] = batch
+    const id = this.#producerIds[isChosen ? 'chosen' : 'named']
+    const firstSeq = this.#seqs.get(`${id} ${partition}`) ?? 0
+    const endSeq = firstSeq + batch.length
+    this.#seqs.set(`${id} ${partition}`, endSeq)
+    for (let seq = firstSeq; seq < endSeq;) {
+      const records = batch.slice(seq - firstSeq).map(({ json }) => json)
+      const producer = { 'producer-id': id, 'producer-epoch': '0', 'producer-seq': String(seq) }
+      try {
+        for (const { duplicate } of await postRecords(this.#cluster, this.#topic, records, producer))
+          this.counts[duplicate ? 'knownCount' : 'storedCount']++
+        return
+      } catch (error) {
+        // An earlier run has stored all records below the number that the cluster expects.
+        const expectedSeq = isProblemWith(error, 'sequence-gap') ? Number(error.problem['expectedSeq']) : seq
+        if (!(expectedSeq > seq)) throw error
+        this.counts.knownCount += Math.min(expectedSeq, endSeq) - seq
+        seq = expectedSeq
+      }
+    }
+  }
+}
+
+/** A record that exceeds the size of a batch is alone in its own. */
+function batchesByPartition(records: readonly ImportedRecord[]): Batch[][] {
+  const partitions = new Map<
+    number,
+    { batches: [ImportedRecord, ...ImportedRecord[]][]; lastBytes: number }
+  >()
+  for (const record of records) {
+    const partition = partitions.get(record.partition) ?? { batches: [], lastBytes: 0 }
+    partitions.set(record.partition, partition)
+    const last = partition.batches.at(-1)
+    const bytes = Buffer.byteLength(record.json)
+    partition.lastBytes += bytes
+    const fits = partition.lastBytes <= BATCH_LIMITS.bytesMax && last?.length !== BATCH_LIMITS.countMax
+    if (fits && last?.[0].isChosen === record.isChosen) last.push(record)
+    else {
+      partition.batches.push([record])
+      partition.lastBytes = bytes
+    }
+  }
+  return [...partitions.values()].map(({ batches }) => batches)
 }
 
 /**
  * The producer id for records whose partition the import chooses. It depends on the placement: with another placement,
  * the same sequence numbers belong to other records, which must not be dropped as duplicates.
  */
-function idOfChosen(id: string, { partitionCount, isRepartitioned }: Placement): string {
+function idOfChosen(id: string, { partitionCount, isRepartitioned }: ImportPlacement): string {
   const hash = createHash('sha256').update(JSON.stringify([id, partitionCount, isRepartitioned]))
   return `import-${hash.digest('hex').slice(0, 48)}`
-}
-
-export interface ImportInput {
-  readonly input: AsyncIterable<Uint8Array>
-  /** Identifies the import across runs. */
-  readonly id: string
-  readonly placement: Placement
-  /** The hint that explains how to resume after a transient failure. */
-  readonly again: string
-  readonly sizeBytes: number | undefined
-}
-
-/** Sends partitions concurrently, each in order. Reports the stored records even after a failure. */
-export async function importRecords(
-  name: string,
-  { input, id, placement, again, sizeBytes }: ImportInput,
-  options: ImportOptions,
-  output: Output,
-): Promise<void> {
-  const to = {
-    url: options.url,
-    topic: name,
-    producerIds: { named: id, chosen: idOfChosen(id, placement) },
-    retrySeconds: options.retrySeconds,
-    output,
-  }
-  const source = new LineSource(input)
-  const chunks = new Chunks(BOUNDS)
-  const counts: Counts = { storedCount: 0, knownCount: 0 }
-  const sendAll = async (due: readonly Chunk[]): Promise<void> => {
-    const partitions = new Set(due.map(({ partition }) => partition))
-    await settled(
-      [...partitions].map(async (partition) => {
-        for (const chunk of due.filter((each) => each.partition === partition)) {
-          const sent = await sendChunk(chunk, to).catch((error: unknown) => {
-            throw atLines(error, chunk.records, again)
-          })
-          counts.storedCount += sent.storedCount
-          counts.knownCount += sent.knownCount
-        }
-      }),
-    )
-  }
-  const bar = sizeBytes === undefined && process.stdin.isTTY ? undefined : recordProgressBar(sizeBytes)
-  try {
-    for await (const records of recordsOf(source, placement)) {
-      await sendAll(records.flatMap((record) => chunks.add(record)))
-      bar?.update(source.bytesRead, { recordCount: counts.storedCount })
-    }
-    await sendAll(chunks.rest())
-  } finally {
-    bar?.stop()
-    report(name, id, counts, options, output)
-  }
 }
 
 /** Throws the first failure only after all requests have ended, so that the final count is complete. */
@@ -160,4 +197,59 @@ function report(
   }
   const known = knownCount === 0 ? '' : `; skipped ${countText(knownCount, 'record')} from an earlier run`
   output.line(`Stored ${countText(storedCount, 'record')} in ${topic}${known}.`)
+}
+
+/**
+ * Validates every line before anything is stored. Otherwise, correcting a bad line and importing again would duplicate
+ * the lines before it. Returns an import id derived from the content. Errors: as `recordOfLine`.
+ */
+async function checkFile(file: string, placement: ImportPlacement): Promise<string> {
+  const hash = createHash('sha256')
+  const hashed = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const chunk of bytesOf(file)) {
+      hash.update(chunk)
+      yield chunk
+    }
+  }
+  const records = recordsOf(new LineSource(hashed()), placement)
+  while ((await records.next()).done !== true);
+  return `import-${hash.digest('hex').slice(0, 48)}`
+}
+
+/** The size of a regular file. Undefined for a pipe such as `<(zcat …)`, which can be read only once. */
+function repeatableSize(file: string): number | undefined {
+  try {
+    const stats = statSync(file)
+    return stats.isFile() ? stats.size : undefined
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+async function* bytesOf(file: string): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const chunk of createReadStream(file)) yield chunk as Buffer
+  } catch (error) {
+    throw unreadable(file, error)
+  }
+}
+
+function unreadable(file: string, cause: unknown): CommandError {
+  return new CommandError(EXIT.usage, `${file} cannot be read: ${String(cause)}.`, { cause })
+}
+
+/** Yields records in groups and skips blank lines. Errors: as `recordOfLine`. */
+async function* recordsOf(
+  source: LineSource,
+  placement: ImportPlacement,
+): AsyncGenerator<readonly ImportedRecord[]> {
+  let lineNumber = 0
+  for (;;) {
+    const lines = await source.take()
+    if (lines.length === 0) return
+    yield lines.flatMap((line) => {
+      lineNumber++
+      return line.trim() === '' ? [] : [recordOfLine(line, lineNumber, placement)]
+    })
+  }
 }

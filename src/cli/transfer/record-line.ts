@@ -1,7 +1,10 @@
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { memberSources } from '../../base/codec/json-syntax.ts'
 import { hashPartition, type Partitioner } from '../../services/log/port/partitioner.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
+import { postBatch } from '../client/calls.ts'
+import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { memberSources } from '../../base/codec/json-syntax.ts'
 
 /** One line of an export, prepared for sending. */
 export interface ImportedRecord {
@@ -9,21 +12,11 @@ export interface ImportedRecord {
   readonly partition: number
   /** True if the import chose the partition. The choice depends on the topic and on this run's options. */
   readonly isChosen: boolean
-  readonly bytes: number
-  /** The record's JSON for a batch, or a record that needs its own request. */
-  readonly body: string | SingleRecord
+  /** The record's JSON for a batch. */
+  readonly json: string
 }
 
-/** A record whose value is sent as the request body. */
-export interface SingleRecord {
-  /** The query parameters `key` and `keyBase64`, where the line has them. */
-  readonly query: Readonly<Record<string, string>>
-  /** Not a string, because `fetch` would then add a content type. */
-  readonly value: Uint8Array<ArrayBuffer>
-  readonly headers: Readonly<Record<string, string>>
-}
-
-export interface Placement {
+export interface ImportPlacement {
   readonly partitionCount: number
   readonly partitioner: Partitioner
   /** Whether to ignore the partitions in the file. */
@@ -42,21 +35,19 @@ const BATCH_FIELDS = [
   'headers',
   'headersBase64',
   'timestamp',
-] as const
+] as const satisfies readonly (keyof Schemas['RecordInput'])[]
 /** `topic` and `offset` describe the record's origin and are ignored. */
 const FIELDS = ['topic', 'offset', 'partition', ...BATCH_FIELDS] as const
-/**
- * Stays below the broker's request limit of 4 MiB. Only text can exceed this, because JSON escapes make it up to six
- * times longer.
- */
+const FIELDS_HINT = `Valid fields: ${FIELDS.join(', ')}.`
+/** Stays below the broker's request limit of 4 MiB. Only text can exceed this, because JSON escapes make it up to six times longer. */
 const BATCHED_BYTES_MAX = 3 * 1024 * 1024
 
 type Line = Readonly<Partial<Record<(typeof FIELDS)[number], unknown>>>
 
 /** Errors: `refused`, with the line number. */
-export function recordOfLine(line: string, lineNumber: number, placement: Placement): ImportedRecord {
+export function recordOfLine(line: string, lineNumber: number, placement: ImportPlacement): ImportedRecord {
   const parsed = objectOf(line, lineNumber)
-  const sources = memberSources(line)
+  const sources = membersOf(line, lineNumber)
   for (const name of sources.keys())
     if (!FIELDS.some((field) => field === name))
       throw refused(lineNumber, `has an unknown field '${name.slice(0, 80)}'`, FIELDS_HINT)
@@ -65,17 +56,16 @@ export function recordOfLine(line: string, lineNumber: number, placement: Placem
   const partition = isChosen
     ? chosenPartition(parsed, placement)
     : namedPartition(parsed, lineNumber, placement)
-  const common = { lineNumber, partition, isChosen, bytes: Buffer.byteLength(line) }
-  if (typeof parsed.text === 'string' && common.bytes > BATCHED_BYTES_MAX)
-    return { ...common, body: singleOf(parsed, parsed.text, lineNumber) }
-  const members = BATCH_FIELDS.flatMap((name) => {
-    const source = sources.get(name)
-    return source === undefined ? [] : [`"${name}":${source}`]
-  })
-  return { ...common, body: `{${[...members, `"partition":${partition}`].join(',')}}` }
+  return { lineNumber, partition, isChosen, json: batchRecordJson(sources, partition) }
 }
 
-const FIELDS_HINT = `Valid fields: ${FIELDS.join(', ')}.`
+/** The record that stores the same content as a record that was read. `sources` are the members of that one. */
+export function batchRecordJson(sources: ReadonlyMap<string, string>, partition: number): string {
+  const members = BATCH_FIELDS.flatMap((name) =>
+    sources.has(name) ? [`"${name}":${sources.get(name)}`] : [],
+  )
+  return `{${[...members, `"partition":${partition}`].join(',')}}`
+}
 
 function objectOf(line: string, lineNumber: number): Line {
   let parsed: unknown
@@ -93,7 +83,19 @@ function objectOf(line: string, lineNumber: number): Line {
   throw refused(lineNumber, 'is not an object', 'Each line is one record, as synod topic export writes it.')
 }
 
-function namedPartition({ partition }: Line, lineNumber: number, { partitionCount }: Placement): number {
+function membersOf(line: string, lineNumber: number): Map<string, string> {
+  try {
+    return memberSources(line)
+  } catch {
+    throw refused(lineNumber, 'nests too deeply', 'Store such a value as text.')
+  }
+}
+
+function namedPartition(
+  { partition }: Line,
+  lineNumber: number,
+  { partitionCount }: ImportPlacement,
+): number {
   if (
     typeof partition === 'number' &&
     Number.isInteger(partition) &&
@@ -109,7 +111,7 @@ function namedPartition({ partition }: Line, lineNumber: number, { partitionCoun
 }
 
 /** Hashes the key like the cluster. Lines without a key take turns, which a repeated import does in the same way. */
-function chosenPartition({ key, keyBase64 }: Line, placement: Placement): number {
+function chosenPartition({ key, keyBase64 }: Line, placement: ImportPlacement): number {
   const { partitioner, partitionCount } = placement
   if (typeof key === 'string') return hashPartition(partitioner, key, partitionCount)
   if (typeof keyBase64 === 'string')
@@ -117,25 +119,45 @@ function chosenPartition({ key, keyBase64 }: Line, placement: Placement): number
   return placement.keylessCount++ % partitionCount
 }
 
-function singleOf(parsed: Line, text: string, lineNumber: number): SingleRecord {
-  const { contentType, key, keyBase64, timestamp } = parsed
-  if (contentType !== undefined && typeof contentType !== 'string')
-    throw refused(lineNumber, 'has a contentType that is not a string', FIELDS_HINT)
-  const value = Buffer.from(text)
-  const headers: Record<string, string> = {}
-  if (contentType !== undefined) headers['content-type'] = onWire(contentType)
-  if (typeof timestamp === 'string') headers['record-timestamp'] = timestamp
-  const list = [
-    ...entriesOf(parsed.headers).map(([name, plain]) => `${name}=${Buffer.from(plain).toString('base64')}`),
-    ...entriesOf(parsed.headersBase64).map((entry) => entry.join('=')),
+/**
+ * Stores records of `batchRecordJson` with one request. A text that is too long for a batch must be the only record.
+ * `producer` are the headers that make the request safe to repeat.
+ */
+export async function postRecords(
+  cluster: ClusterClient,
+  topic: string,
+  records: readonly string[],
+  producer: Readonly<Record<string, string>>,
+): Promise<readonly Schemas['Receipt'][]> {
+  const [first = ''] = records
+  const record =
+    Buffer.byteLength(first) > BATCHED_BYTES_MAX ? (JSON.parse(first) as Schemas['RecordInput']) : {}
+  const { text, partition, key, keyBase64, contentType, timestamp } = record
+  if (typeof text !== 'string') return postBatch(cluster, topic, records, producer)
+  const headerList = [
+    ...entriesOf(record.headers).map(([name, plain]) => `${name}=${Buffer.from(plain).toString('base64')}`),
+    ...entriesOf(record.headersBase64).map((entry) => entry.join('=')),
   ]
-  if (list.length > 0) headers['record-headers-base64'] = list.join(',')
-  return { query: Object.fromEntries(entriesOf({ key, keyBase64 })), value, headers }
+  const call = cluster.api.POST('/v1/topics/{topic}/records', {
+    params: { path: { topic }, query: given({ partition, key, keyBase64 }) },
+    // Null leaves a header out.
+    headers: {
+      ...producer,
+      'content-type': contentType === undefined ? null : onWire(contentType),
+      'record-timestamp': timestamp ?? null,
+      'record-headers-base64': headerList.join(',') || null,
+    },
+    body: text,
+    // For a string, `fetch` would add a content type.
+    bodySerializer: () => Buffer.from(text),
+  })
+  return [await dataOf(call)]
 }
 
 function entriesOf(object: unknown): [string, string][] {
-  const given = Object.entries(object ?? {}).filter(([, value]) => value !== null && value !== undefined)
-  return given.map(([name, value]) => [name, String(value)])
+  return Object.entries(object ?? {})
+    .filter(([, value]) => value !== null)
+    .map(([name, value]) => [name, String(value)])
 }
 
 /** `fetch` sends one byte per character, so this makes it send UTF-8. */

@@ -1,26 +1,31 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { Option } from 'commander'
 import { WebSocket } from 'ws'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import {
   createSynodClient,
   SynodProblem,
   type GroupBatch,
+  type SynodClient,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
-import { GROUP_MODES } from '../../services/groups/port/settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
-import { credential, isDowngrade, variable } from '../client/credentials.ts'
-import { POSITIONS, type ClientOptions } from '../process/arguments.ts'
-import { readCluster } from '../commands/cluster.ts'
+import { GROUP_MODES } from '../../services/groups/port/settings.ts'
+import { getGroup, getTopic, readCluster, type GroupName } from '../client/calls.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import { isDowngrade, type ClientCredentials } from '../client/credentials.ts'
+import { explainFailure, isProblemWith, isUnauthenticated, withHint } from '../client/errors.ts'
+import { POSITIONS } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import { groupPath, type GroupInfoJson } from '../group/group-api.ts'
-import { callJson, isUnauthenticated, ProblemError } from '../client/errors.ts'
-import { countText } from '../process/output.ts'
-import { getTopic } from '../client/calls.ts'
-import { GroupNotes } from './group-notes.ts'
+import { countText, durationText } from '../process/text.ts'
 import type { WorkerOutput } from './worker-output.ts'
 
-export interface WorkerOptions
-  extends ClientOptions, Pick<WorkOptions, 'group' | 'mode' | 'from' | 'member' | 'concurrency'> {
+export interface WorkerOptions extends Pick<
+  WorkOptions,
+  'group' | 'mode' | 'from' | 'member' | 'concurrency'
+> {
+  readonly cluster: ClusterClient
+  readonly json?: boolean
   readonly batch?: number
   /** In milliseconds. */
   readonly batchWait?: number
@@ -28,9 +33,8 @@ export interface WorkerOptions
 
 type RunOptions = WorkerOptions & { readonly signal: AbortSignal }
 
-const PROBE_TIMEOUT_MS = 2_000
+const DISCOVERY_TIMEOUT_MS = 2_000
 
-/** The broker's hints name HTTP calls. */
 const HINTS: Readonly<Record<string, string>> = {
   'group-config-differs': 'The mode of a group is fixed. Leave out --mode, or use another group.',
   'group-not-found': 'Create the group with `synod group create`.',
@@ -61,25 +65,20 @@ export async function runWorker(
   output: WorkerOutput,
   handler: (records: GroupBatch, brokerUrl: string) => Promise<void>,
 ): Promise<void> {
-  const { url, group, from, member, concurrency = 1, batch, batchWait, signal } = options
+  const { group, from, member, concurrency = 1, batch, batchWait, signal } = options
+  const cluster = options.cluster.with({ signal })
   if (!TOPIC_NAME.test(group))
     throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: TOPIC_NAME_HINT })
   // The library does not wait for a handler that it has aborted.
   const handlers = new Set<Promise<void>>()
   try {
     // The library would keep trying a wrong URL.
-    const { partitions } = await getTopic(url, topic, { signal })
-    const [urls, found] = await Promise.all([brokerUrls(options), findGroup(topic, options)])
+    const { partitions } = await getTopic(cluster, topic)
+    const [urls, found] = await Promise.all([brokerUrls(cluster), findGroup(cluster, { topic, name: group })])
     if (typeof found === 'object') output.limits = found.config
-    const client = createSynodClient(urls, {
-      WebSocket,
-      onWarning: output.note,
-      // A new token in SYNOD_KEY_FILE renews the open session.
-      token: credential() === undefined ? undefined : () => credential() ?? '',
-      caFile: variable('SYNOD_CA_FILE'),
-    })
-    const notes = new GroupNotes(client, { topic, name: group }, output)
-    let brokerUrl = url
+    const client = workerClient(urls, cluster.credentials, output)
+    const notes = new GroupNotes(options.cluster.at(urls), { topic, name: group }, output)
+    let brokerUrl = cluster.url
     let hasJoined = false
     let announced: Promise<void> | undefined
     const onOpen: WorkOptions['onOpen'] = (openedUrl, mode, memberId) => {
@@ -122,42 +121,112 @@ export async function runWorker(
   } catch (error) {
     if (error === signal.reason) return
     if (!(error instanceof SynodProblem)) throw error
-    const { problem } = error
-    throw new ProblemError(problem.status, { ...problem, hint: HINTS[problem.code] ?? problem.hint })
+    throw withHint(explainFailure(error), HINTS)
   } finally {
     await Promise.allSettled(handlers)
   }
 }
 
-/** `url`, then the other brokers that respond. Behind a tunnel, their addresses could lead to a different cluster. */
-async function brokerUrls({ url, signal }: RunOptions): Promise<string[]> {
-  const { id, brokers } = await readCluster(url, { signal }).catch((error: unknown) => {
+/** The key is passed as a token, so that a new one in SYNOD_KEY_FILE renews the open session. */
+function workerClient(
+  urls: readonly string[],
+  { key, tls }: ClientCredentials,
+  output: WorkerOutput,
+): SynodClient {
+  const token = key() === undefined ? undefined : () => key() ?? ''
+  return createSynodClient(urls, { WebSocket, onWarning: output.note, token, tls: tls() })
+}
+
+/** The brokers of --url, then the others that respond. Behind a tunnel, their addresses could lead to a different cluster. */
+async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
+  const { id, brokers } = await readCluster(cluster).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.
     if (isUnauthenticated(error)) return { id: '', brokers: [] }
     throw error
   })
   const probes = brokers
-    .filter((broker) => !isDowngrade(url, broker.url))
-    .map((broker) =>
-      callJson<{ id: string }>(broker.url, 'v1/cluster', { signal, timeoutMs: PROBE_TIMEOUT_MS }).then(
-        (cluster) => (cluster.id === id ? [broker.url] : []),
+    .filter(({ url }) => !isDowngrade(cluster.url, url))
+    .map(({ url }) =>
+      dataOf(cluster.at([url]).with({ tryMs: DISCOVERY_TIMEOUT_MS }).api.GET('/v1/cluster')).then(
+        (found) => (found.id === id ? [url] : []),
         () => [],
       ),
     )
-  return [...new Set([url, ...(await Promise.all(probes)).flat()])]
+  return [...new Set([cluster.url, ...cluster.urls, ...(await Promise.all(probes)).flat()])]
 }
 
 /** The worker does not create the group with PUT, because that would bypass `autoCreateGroups`. */
 function findGroup(
-  topic: string,
-  { url, group, signal }: RunOptions,
-): Promise<GroupInfoJson | 'missing' | 'unknown'> {
-  return callJson<GroupInfoJson>(url, groupPath({ topic, name: group }), { signal }).catch(
-    (error: unknown) =>
-      error instanceof ProblemError && error.problem.code === 'group-not-found' ? 'missing' : 'unknown',
+  cluster: ClusterClient,
+  group: GroupName,
+): Promise<Schemas['GroupStatus'] | 'missing' | 'unknown'> {
+  return getGroup(cluster, group).catch((error: unknown) =>
+    isProblemWith(error, 'group-not-found') ? 'missing' : 'unknown',
   )
 }
 
 function rethrow(error: unknown): never {
   throw error
+}
+
+/** A normal handover ends before the first check. */
+const FIRST_CHECK_MS = 1_000
+const CHECK_INTERVAL_MS = 10_000
+const STATUS_TIMEOUT_MS = 3_000
+
+/** Tells the user what a worker's frames do not show. It reads the group's status, and tolerates any failure to do so. */
+class GroupNotes {
+  readonly #cluster: ClusterClient
+  readonly #group: GroupName
+  readonly #output: WorkerOutput
+
+  constructor(cluster: ClusterClient, group: GroupName, output: WorkerOutput) {
+    this.#cluster = cluster.with({ tryMs: STATUS_TIMEOUT_MS })
+    this.#group = group
+    this.#output = output
+  }
+
+  /** A mistyped name creates a group and repeats the whole history, so this must stand out. */
+  async created(mode: string, from = 'the earliest record'): Promise<void> {
+    const { topic, name } = this.#group
+    const status = await this.#status()
+    const isKnown = status?.partitions.every(({ lag }) => lag !== undefined) === true
+    const backlog = isKnown ? `: ${countText(status.lag, 'record')} to process` : ''
+    this.#output.note(
+      `Created group ${name} of ${topic} (${mode}), starting at ${from}${backlog}. Ctrl-C stops.`,
+    )
+  }
+
+  /** Reports why the worker gets no records, whenever the reason changes. */
+  async watch(member: string | undefined, signal: AbortSignal): Promise<void> {
+    let reported: string | undefined
+    await delay(FIRST_CHECK_MS, undefined, { ref: false })
+    while (!signal.aborted) {
+      const status = await this.#status()
+      const text = status === undefined ? reported : idleText(status, member)
+      if (text !== reported && !signal.aborted) this.#output.note(text ?? 'This worker is active now.')
+      reported = text
+      await delay(CHECK_INTERVAL_MS, undefined, { ref: false })
+    }
+  }
+
+  async #status(): Promise<Schemas['GroupStatus'] | undefined> {
+    const status = await getGroup(this.#cluster, this.#group).catch(() => undefined)
+    if (status !== undefined) this.#output.limits = status.config
+    return status
+  }
+}
+
+function idleText(group: Schemas['GroupStatus'], member: string | undefined): string | undefined {
+  const { topic, name, mode, paused, members, partitions, config } = group
+  if (paused) return `The group is paused. To continue: synod group resume ${topic} ${name}`
+  if (mode === 'queue' || partitions.some(({ owner }) => owner === member)) return undefined
+  const advice =
+    members.length > partitions.length
+      ? ' To share the work, use a new group with --mode queue, or a topic with more partitions.'
+      : ''
+  return (
+    `On standby: other workers hold all partitions.${advice}\n` +
+    `A killed worker keeps its partitions for ${durationText(config.leaseMs)}, unless it restarts with the same --member name.`
+  )
 }

@@ -4,13 +4,10 @@ import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/cl
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
-import { exitResult, type Result } from './command-outcome.ts'
-import { CommandProcess, type Ending } from './command-process.ts'
-import { Guard } from './guard.ts'
+import { CommandProcess, Guard, type Ending } from './command-process.ts'
 import { Pipes } from './pipes.ts'
-import { BatchResults, givenBack, STOPPING, type Report } from './record-results.ts'
-import type { WorkerOutput } from './worker-output.ts'
-import type { WorkerStop } from './worker-stop.ts'
+import { BatchResults, exitResult, givenBack, STOPPING, type Report, type Result } from './record-results.ts'
+import type { WorkerOutput, WorkerStop } from './worker-output.ts'
 
 /** A service manager signals all processes of a service, so a command can end before its worker hears of the stop. */
 const STOP_WAIT_MS = { afterSignal: 1_000, afterOtherFailure: 20 }

@@ -1,8 +1,26 @@
 import { fstatSync, writeFileSync } from 'node:fs'
 import type { GroupConfig } from '../../services/groups/port/settings.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
-import { durationText } from '../process/output.ts'
-import type { WorkerStop } from './worker-stop.ts'
+import { STOP_SIGNALS, stopRequest } from '../process/signals.ts'
+import { durationText } from '../process/text.ts'
+
+/** The end of a worker: on a signal, or because it has trouble of its own, for which no record may be blamed. */
+export class WorkerStop {
+  /** The first trouble. The worker exits with it after it has given its records back. */
+  trouble: CommandError | undefined
+  readonly #abort = new AbortController()
+  readonly signal = this.#abort.signal
+
+  /** `onRepeated` is called for each signal after the first. */
+  listen(onRepeated: () => void = () => process.exit(EXIT.interrupted)): void {
+    void stopRequest(onRepeated, [...STOP_SIGNALS, 'SIGHUP']).then(() => this.request())
+  }
+
+  request(trouble?: CommandError): void {
+    this.trouble ??= trouble
+    this.#abort.abort()
+  }
+}
 
 const TICK_MS = 100
 /** How long a worker that is stopping waits for a reader that does not read. */

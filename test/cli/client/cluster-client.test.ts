@@ -1,76 +1,118 @@
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
-import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
-import { call, callJson, NoResponseError, ProblemError } from '../../../src/cli/client/errors.ts'
+import { test } from 'node:test'
+import { getTopic, listTopicNames, readCluster, whichCluster } from '../../../src/cli/client/calls.ts'
+import { ProblemError, UnreachableError } from '../../../src/cli/client/errors.ts'
+import { keepTrying } from '../../../src/cli/client/patience.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
+import { startHttpServer } from '../../support/http-server.ts'
 import { pluck } from '../../support/lists.ts'
-import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
+import { NO_QUORUM, OUTCOME_UNKNOWN, rateLimited, type Fault } from '../faulty-proxy.ts'
+import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
+import { startTopicBroker } from '../topic-scene.ts'
 
-async function failure(promise: Promise<unknown>): Promise<CommandError> {
-  return promise.then(
-    () => assert.fail('It succeeded.'),
-    (error: unknown) => {
-      assert.ok(error instanceof CommandError)
-      return error
-    },
-  )
-}
+test('a call of a command', async (t) => {
+  const scene = await startTopicBroker(t)
 
-describe('call', () => {
-  test('turns a problem into its sentence, its hint and an exit code', async (t) => {
-    const problem = {
-      title: 'No such topic',
-      detail: "There is no topic 'ordres'.",
-      hint: "Did you mean 'orders'?",
-      code: 'topic-not-found',
-    }
-    const { url } = await startFakeCluster(t, (_, response) => sendJson(response, 404, problem))
-    const error = await failure(call(url, 'v1/topics/ordres'))
-    assert.ok(error instanceof ProblemError)
-    assert.equal(error.message, "There is no topic 'ordres'.")
-    assert.equal(error.hint, "Did you mean 'orders'?")
-    assert.equal(error.exitCode, EXIT.refused)
-    assert.equal(error.status, 404)
-  })
-
-  test('uses another exit code for a retryable problem', async (t) => {
-    const { url } = await startFakeCluster(t, always(503, { detail: 'x', retryable: true }))
-    assert.equal((await failure(call(url, 'v1/cluster'))).exitCode, EXIT.tryAgain)
-  })
-
-  test('reports a response that is not from Synod', async (t) => {
-    const { url } = await startFakeCluster(t, (_, response) => void response.writeHead(502).end('<html>'))
-    assert.equal(
-      (await failure(call(url, 'v1/cluster'))).message,
-      'The response has status 502 and is not from Synod.',
-    )
-  })
-
-  test('reports the unreachable URL and the reason', async (t) => {
-    const { url } = await startFakeCluster(t, () => undefined)
-    const silent = await failure(call(url, 'v1/cluster', { timeoutMs: 20 }))
-    assert.equal(silent.message, `No broker responds at ${url}: timed out.`)
-    assert.equal(silent.exitCode, EXIT.unavailable)
-    const refused = await failure(call('http://127.0.0.1:2', 'v1/cluster'))
-    assert.equal(refused.message, 'No broker responds at http://127.0.0.1:2: connection refused.')
-    assert.match(refused.hint ?? '', /synod dev/)
-  })
-
-  test('treats a truncated response as no response', async (t) => {
-    const { url } = await startFakeCluster(t, (_, response) => {
-      response.writeHead(200, { 'content-length': '100' })
-      response.write('{"a":', () => response.destroy())
+  await t.test('turns a problem into its sentence, its hint and an exit code', async (t) => {
+    const { name, run, proxy } = await scene(t)
+    await assert.rejects(run(`topic show ${name}x`), {
+      message: /no topic 't1x'/,
+      hint: /./,
+      exitCode: EXIT.refused,
     })
-    assert.ok((await failure(callJson(url, 'v1/cluster'))) instanceof NoResponseError)
+    proxy.fault = () => NO_QUORUM
+    await assert.rejects(run('topic list'), { message: 'There is no quorum.', exitCode: EXIT.tryAgain })
+    assert.equal(proxy.requests.length, 2)
   })
 
-  test('keeps a path in the base URL, with or without a slash at its end', async (t) => {
-    const cluster = await startFakeCluster(t, always(200, {}))
-    for (const end of ['', '/', '/synod', '/synod//']) await callJson(`${cluster.url}${end}`, 'v1/cluster')
-    assert.deepEqual(pluck(cluster.requests, 'url'), [
+  await t.test('reports a response that is not from Synod', async (t) => {
+    const { run, proxy } = await scene(t)
+    proxy.fault = () => ({ status: 502, body: '<html>' })
+    await assert.rejects(run('topic list'), { message: 'The response has status 502 and is not from Synod.' })
+    proxy.fault = () => ({ status: 200, body: '<html>' })
+    await assert.rejects(run('topic list'), {
+      message: /the response is not JSON/,
+      exitCode: EXIT.unavailable,
+    })
+  })
+
+  await t.test('names each broker that does not respond, and the reason', async (t) => {
+    const { proxy } = await scene(t)
+    proxy.fault = () => new Promise(() => {})
+    await assert.rejects(readCluster(clusterAt(proxy.url, DEAD_URL).with({ tryMs: 200 })), {
+      message: `No broker responds at ${proxy.url}: timed out; ${DEAD_URL}: connection refused.`,
+      hint: /synod dev/,
+      exitCode: EXIT.unavailable,
+    })
+  })
+
+  await t.test('treats a truncated response as none', async (t) => {
+    const { url } = await startHttpServer(t, (_, response) => {
+      response.writeHead(200, { 'content-length': '100' }).write('{"a":', () => response.destroy())
+    })
+    await assert.rejects(listTopicNames(clusterAt(url)), UnreachableError)
+  })
+
+  await t.test('keeps a path in the URL, with or without a slash at its end', async (t) => {
+    const { proxy } = await scene(t)
+    for (const end of ['', '/', '/synod', '/synod//']) await whichCluster(clusterAt(proxy.url + end))
+    assert.deepEqual(pluck(proxy.requests, 'path'), [
       '/v1/cluster',
       '/v1/cluster',
       '/synod/v1/cluster',
       '/synod/v1/cluster',
     ])
+  })
+
+  await t.test('takes a read to the next broker after any transient failure, without a note', async (t) => {
+    const { name, cluster, proxy } = await scene(t)
+    for (const fault of ['lost-response', NO_QUORUM] as const) {
+      proxy.fault = () => fault
+      assert.equal(await commandsAt(DEAD_URL, proxy.url, cluster.url)(`topic list --prefix ${name}`), name)
+    }
+    await assert.rejects(commandsAt(proxy.url, DEAD_URL)('topic list'), { message: 'There is no quorum.' })
+  })
+
+  await t.test('takes a change to the next broker only if it has certainly had no effect', async (t) => {
+    const [{ name, proxy: first }, { proxy: second }] = [await scene(t), await scene(t)]
+    const change = () => commandsAt(DEAD_URL, first.url, second.url)(`topic set ${name} retentionMs=60000`)
+    first.fault = () => 'lost-response'
+    await assert.rejects(change(), { exitCode: EXIT.unavailable, hint: /may have executed it/ })
+    first.fault = () => OUTCOME_UNKNOWN
+    await assert.rejects(change(), { exitCode: EXIT.refused, message: 'The outcome is unknown.' })
+    assert.deepEqual([first.requests.length, second.requests.length], [2, 0])
+    first.fault = () => NO_QUORUM
+    assert.match(await change(), /^Changed/)
+  })
+
+  await t.test(
+    'with a retry policy, continues after transient failures and notes each reason once',
+    async (t) => {
+      const { name, proxy } = await scene(t)
+      const faults = ['lost-response', 'lost-response', NO_QUORUM] as Fault[]
+      proxy.fault = () => faults.shift()
+      const { output, notes } = collectOutput()
+      const cluster = clusterAt(proxy.url).with({ retry: { seconds: 30, note: output.note } })
+      assert.equal((await getTopic(cluster, name)).name, name)
+      assert.match(notes.join('\n'), /^No broker responds at .*\. Retrying for up to 30 s\.$/)
+      await assert.rejects(getTopic(cluster, 'missing'), ProblemError)
+      assert.equal(proxy.requests.length, 5)
+    },
+  )
+
+  await t.test('waits as long as a rate limit asks, and gives up on one that lasts a minute', async (t) => {
+    const { name, proxy } = await scene(t)
+    const retry = { seconds: Infinity, note: () => {} }
+    const cluster = clusterAt(proxy.url, DEAD_URL)
+    for (const call of [
+      () => getTopic(cluster.with({ retry }), name),
+      () => keepTrying(retry, () => getTopic(cluster, name)),
+    ]) {
+      const startsMs: number[] = []
+      proxy.fault = () => rateLimited(startsMs.push(performance.now()) === 1 ? 300 : 61_000)
+      await assert.rejects(call(), { hint: /Try again in 61 s/ })
+      assert.equal(startsMs.length, 2)
+      assert.ok(startsMs[1]! - startsMs[0]! > 250, 'The first backoff alone is 100 ms.')
+    }
   })
 })

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { describe, test } from 'node:test'
-import { SHELLS } from '../../../src/cli/completion/scripts.ts'
+import { SHELLS } from '../../../src/cli/commands/completion.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
-import { runSynod } from '../run-synod.ts'
+import { runHere } from '../run-command.ts'
 
 /** The words in the first column of a section of the help, which commander itself writes. */
 async function namesInHelp(
   section: 'Commands' | 'Options',
   ...command: readonly string[]
 ): Promise<readonly string[]> {
-  const { out } = await runSynod([...command, '--help'])
+  const { out } = await runHere([...command, '--help'])
   const [, lines = ''] = new RegExp(`^${section}:\n((?:  .*\n)+)`, 'm').exec(out) ?? []
   return [...lines.matchAll(/^ {2}(?:-\w, )?([a-z-]+)/gm)].map(([, name = '']) => name)
 }
@@ -35,7 +35,7 @@ describe('synod completion', () => {
     const options = await namesInHelp('Options', 'topic', 'export')
     assert.ok(below.includes('export') && options.includes('--until'))
     for (const shell of SHELLS) {
-      const { code, out } = await runSynod(['completion', shell])
+      const { code, out } = await runHere(['completion', shell])
       assert.equal(code, EXIT.ok)
       for (const name of [...commands, ...below, ...options].filter((each) => each !== 'help'))
         assert.ok(
@@ -47,7 +47,7 @@ describe('synod completion', () => {
   })
 
   test('completes in a real bash', { skip: !isThere('bash') }, async () => {
-    const { out: script } = await runSynod(['completion', 'bash'])
+    const { out: script } = await runHere(['completion', 'bash'])
     assert.deepEqual(offeredByBash(script, 'synod', 'comp'), ['completion'])
     assert.deepEqual(offeredByBash(script, 'synod', 'topic', 'ex'), ['export'])
     assert.deepEqual(offeredByBash(script, 'synod', 'topic', 'export', 'orders', '--unt'), ['--until'])
@@ -57,13 +57,13 @@ describe('synod completion', () => {
 
   for (const shell of ['zsh', 'fish'])
     test(`is a script that ${shell} can read`, { skip: !isThere(shell) }, async () => {
-      const { out } = await runSynod(['completion', shell])
+      const { out } = await runHere(['completion', shell])
       const { status, stderr } = spawnSync(shell, ['-n'], { input: out, encoding: 'utf8' })
       assert.equal(status, 0, stderr)
     })
 
   test('refuses a shell that it does not know', async () => {
-    const { code, err } = await runSynod(['completion', 'csh'])
+    const { code, err } = await runHere(['completion', 'csh'])
     assert.equal(code, EXIT.usage)
     assert.match(err, /bash, zsh, fish/)
   })

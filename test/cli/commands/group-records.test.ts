@@ -1,19 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as command from '../../../src/cli/commands/group/group.ts'
 import { checkGroups } from '../../../src/cli/doctor/groups.ts'
 import { PARKING_QUEUE, QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
-import { always, startFakeCluster } from '../fake-cluster.ts'
-import { runCommand } from '../run-command.ts'
+import { NO_QUORUM, startFaultyProxy } from '../faulty-proxy.ts'
+import { clusterAt, commandsAt } from '../run-command.ts'
 
 test('synod group, on single records', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
-  const run = async (words: string, ...more: string[]) => {
-    const { lines, notes } = await runCommand(command, 'group', ...words.split(' '), ...more, '--url', url)
-    return [...lines, ...notes].join('\n')
-  }
+  const proxy = await startFaultyProxy(t, url)
+  const run = (words: string, ...more: string[]) => commandsAt(proxy.url)(`group ${words}`, ...more)
 
   await t.test('shows what runs and what waits, and retries or parks by error', async () => {
     const { name, fetch, settle } = await scene([4], QUEUE)
@@ -42,11 +39,11 @@ test('synod group, on single records', async (t) => {
       exitCode: 1,
       message: /no parked record has/,
     })
-    assert.deepEqual(pluck(await checkGroups(url), 'sentence'), [
+    assert.deepEqual(pluck(await checkGroups(clusterAt(url)), 'sentence'), [
       `Group g of ${name}: Parked records. 4 records wait for an operator to replay or dismiss them.`,
     ])
     await run(`dismiss ${name} g --all`)
-    assert.deepEqual(pluck(await checkGroups(url), 'level'), ['ok'])
+    assert.deepEqual(pluck(await checkGroups(clusterAt(url)), 'level'), ['ok'])
   })
 
   await t.test('redrive copies each dead letter of the group back once, unchanged', async () => {
@@ -74,29 +71,25 @@ test('synod group, on single records', async (t) => {
 
     assert.match(await run(`show ${name} g`), /5 records there have not been redriven.*group redrive/s)
 
-    const { fetch: realFetch } = globalThis
-    const refusing = t.mock.method(globalThis, 'fetch', async (address: URL, init: RequestInit) =>
-      address.pathname.startsWith(`${topic}/batches`)
-        ? Response.json({ code: 'forbidden' }, { status: 403 })
-        : realFetch(address, init),
-    )
+    const forbidden = { status: 403, body: '{"code":"forbidden","hint":""}' }
+    proxy.fault = ({ path }) => (path.startsWith(`${topic}/batches`) ? forbidden : undefined)
     await assert.rejects(run(`redrive ${name} g`), { hint: /needs produce:\S+, read:\S+ and join:redrive\./ })
-    refusing.mock.restore()
     const { body: progress } = await api.get(`${dead.topic}/groups/redrive.${name}.g`).expect(200)
     assert.equal(progress.leased, 0)
     assert.match(progress.verdict.message, /dead letters await a look/)
 
     // An earlier run has stored the records, and was killed before it could say so.
-    const dying = t.mock.method(globalThis, 'fetch', async (address: URL, init: RequestInit) => {
-      if (!address.pathname.endsWith('/settle')) return realFetch(address, init)
-      const { delivery } = JSON.parse(init.body as string)
-      await realFetch(address, { ...init, body: JSON.stringify({ delivery, rest: 'released', delayMs: 0 }) })
-      return (await api.get(topic)).body.partitions[1].highWatermark > 3
-        ? new Response('{}', { status: 400 })
-        : Response.json({})
-    })
+    proxy.fault = async ({ path, body }) => {
+      if (!path.endsWith('/settle')) return undefined
+      await api
+        .post(path)
+        .send({ ...JSON.parse(body), done: [] })
+        .expect(200)
+      const isStored = (await api.get(topic)).body.partitions[1].highWatermark > 3
+      return isStored ? forbidden : undefined
+    }
     await assert.rejects(run(`redrive ${name} g`))
-    dying.mock.restore()
+    proxy.fault = () => {}
     await run(`redrive ${name} g`)
     assert.match(await run(`redrive ${name} g`), /no new dead letters/)
     assert.match(await run(`show ${name} g`), /No dead letter awaits a redrive/)
@@ -116,13 +109,17 @@ test('synod group, on single records', async (t) => {
     await api.delete(dead.topic)
     assert.match(await run(`show ${name} g`), /dead-letter topic \S+ does not exist/)
   })
-})
 
-test('doctor does not call groups fine that it could not check', async (t) => {
-  const totals = { groups: 0, problems: 0, warnings: 0 }
-  for (const answer of [
-    always(200, { items: [], totals, incomplete: true }),
-    always(503, { detail: 'No quorum.' }),
-  ])
-    assert.deepEqual(pluck(await checkGroups((await startFakeCluster(t, answer)).url), 'level'), ['warning'])
+  await t.test('doctor does not call groups fine that it could not check', async () => {
+    const incomplete = { items: [], totals: { groups: 0, problems: 0, warnings: 0 }, incomplete: true }
+    for (const [fault, sentence] of [
+      [{ status: 200, body: JSON.stringify(incomplete) }, /could not be checked/],
+      [NO_QUORUM, /is unknown/],
+    ] as const) {
+      proxy.fault = () => fault
+      const findings = await checkGroups(clusterAt(proxy.url))
+      assert.deepEqual(pluck(findings, 'level'), ['warning'])
+      assert.match(findings[0]!.sentence, sentence)
+    }
+  })
 })

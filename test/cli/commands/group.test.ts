@@ -1,18 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import * as command from '../../../src/cli/commands/group/group.ts'
-import * as topicCommand from '../../../src/cli/commands/topic.ts'
 import { PARKING_QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
-import { runCommand } from '../run-command.ts'
+import { commandsAt } from '../run-command.ts'
 
 test('synod group', async (t) => {
   const { api, scene, url } = await startGroupBroker(t)
-  const run = async (words: string) => {
-    const { lines, notes } = await runCommand(command, 'group', ...words.split(' '), '--url', url)
-    return [...lines, ...notes].join('\n')
-  }
+  const run = (words: string) => commandsAt(url)(`group ${words}`)
 
   await t.test('creates, changes, pauses, lists and deletes a group', async () => {
     const { name } = await scene([3])
@@ -37,7 +32,7 @@ test('synod group', async (t) => {
       message: /the cluster \S+ at http/,
       hint: /--yes/,
     })
-    await assert.rejects(runCommand(topicCommand, 'topic', 'delete', name, '--url', url), {
+    await assert.rejects(commandsAt(url)(`topic delete ${name}`), {
       exitCode: 64,
       message: /from the cluster \S+ at http.* its 3 records\.$/,
     })

@@ -1,156 +1,123 @@
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
-import { describe, test } from 'node:test'
+import { test } from 'node:test'
 import { CommanderError } from 'commander'
-import * as command from '../../../src/cli/commands/produce.ts'
-import type { ProduceOptions } from '../../../src/cli/commands/produce.ts'
-import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
 import { JSON_DEPTH_MAX } from '../../../src/base/codec/json-syntax.ts'
-import { errorOf } from '../../support/errors.ts'
-import { sendJson, startFakeCluster, type Answer } from '../fake-cluster.ts'
-import { collectOutput, runCommand } from '../run-command.ts'
+import { produce, type ProduceOptions } from '../../../src/cli/commands/produce.ts'
+import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
+import { NO_QUORUM, OUTCOME_UNKNOWN, type Fault } from '../faulty-proxy.ts'
+import { clusterAt, collectOutput, DEAD_URL, runCommand } from '../run-command.ts'
+import { startTopicBroker } from '../topic-scene.ts'
 
-const DEFAULTS = { batch: 1_000, retrySeconds: 30 }
-
-async function produce(text: string, options: Partial<ProduceOptions> & { url: string }): Promise<string[]> {
-  const { output, lines } = collectOutput()
-  try {
-    await command.produce('orders', { ...DEFAULTS, ...options }, Readable.from([Buffer.from(text)]), output)
-  } catch (error) {
-    if (error instanceof Error) Object.assign(error, { lines })
-    throw error
+test('synod produce', async (t) => {
+  const openTopic = await startTopicBroker(t)
+  const scene = async (inner: typeof t, counts?: readonly number[]) => {
+    const topic = await openTopic(inner, counts)
+    const { output, lines } = collectOutput()
+    const defaults = { cluster: clusterAt(topic.proxy.url), batch: 1_000, retrySeconds: 30 }
+    const send = (text: string, options: Partial<ProduceOptions> = {}) =>
+      produce(topic.name, { ...defaults, ...options }, Readable.from([Buffer.from(text)]), output)
+    return { ...topic, send, lines }
   }
-  return lines
-}
 
-/** Gives dense offsets in partition 0. */
-function storing(): Answer {
-  let next = 0
-  return (request, response) => {
-    const { records } = JSON.parse(request.body) as { records: unknown[] }
-    sendJson(response, 201, { results: records.map(() => ({ partition: 0, offset: next++ })) })
-  }
-}
+  await t.test('stores JSON lines byte for byte as values and others as text', async (t) => {
+    const { name, send, lines, stored } = await scene(t)
+    await send('{"id": 12345678901234567890}\nhello "you"\n', { key: 'k' })
+    assert.deepEqual(await stored(), ['0@0 k {"id": 12345678901234567890}', '0@1 k hello "you"'])
+    assert.deepEqual(lines, [`Stored 2 records in ${name} (partition 0: 0 to 1).`])
+  })
 
-describe('synod produce', () => {
-  test('stores JSON lines byte for byte as values and others as text', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
-    const lines = await produce('{"id": 12345678901234567890}\nhello "you"\n', { url: cluster.url, key: 'k' })
-    assert.equal(
-      cluster.requests[0]?.body,
-      '{"records":[{"value":{"id": 12345678901234567890},"key":"k"},{"text":"hello \\"you\\"","key":"k"}]}',
+  await t.test(
+    'stores JSON as text if it nests too deeply, or when asked, and in the partition asked for',
+    async (t) => {
+      const { name, send, direct } = await scene(t, [0, 0])
+      const nested = (depth: number): string => `${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`
+      await send(`${nested(JSON_DEPTH_MAX)}\n${nested(JSON_DEPTH_MAX + 1)}\n`, { partition: 1 })
+      await send('42\n', { text: true, partition: 1 })
+      const records = (await direct(`tail ${name} --no-follow --partition 1 --json`)).split('\n')
+      assert.deepEqual(
+        records.map((line) => ('value' in JSON.parse(line) ? 'value' : 'text')),
+        ['value', 'text', 'text'],
+      )
+    },
+  )
+
+  await t.test('sends groups of at most --batch lines in order', async (t) => {
+    const { name, send, lines, stored, proxy } = await scene(t)
+    await send('a\nb\nc\nd\ne\n', { batch: 2, json: true })
+    assert.deepEqual(
+      proxy.requests.map(({ body }) => JSON.parse(body).records.length),
+      [2, 2, 1],
     )
-    assert.equal(cluster.requests[0]?.url, '/v1/topics/orders/batches')
-    assert.deepEqual(lines, ['Stored 2 records in orders (partition 0: 0 to 1).'])
-  })
-
-  test('reports an unknown outcome if an earlier attempt may have been stored', async (t) => {
-    const problems = [
-      { status: 504, code: 'outcome-unknown', sideEffects: 'possible', retryable: false },
-      { status: 507, code: 'topic-full', sideEffects: 'none', retryable: false, hint: 'Nothing was stored.' },
-    ]
-    const cluster = await startFakeCluster(t, (_request, response) => {
-      const problem = problems[Math.min(cluster.requests.length, problems.length) - 1]!
-      sendJson(response, problem.status, { detail: 'It failed.', ...problem })
-    })
-    await assert.rejects(produce('hello\n', { url: cluster.url }), (error) => {
-      assert.ok(error instanceof CommandError)
-      assert.match(error.message, /^It failed\. The records may still have been stored\.$/)
-      assert.doesNotMatch(error.hint ?? '', /Nothing was stored/)
-      assert.equal(error.exitCode, EXIT.refused)
-      return true
-    })
-    assert.equal(cluster.requests.length, 2)
-  })
-
-  test('stores JSON as text that nests deeper than a batch may', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
-    const nested = (depth: number): string => `${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`
-    await produce(`${nested(JSON_DEPTH_MAX)}\n${nested(JSON_DEPTH_MAX + 1)}\n`, { url: cluster.url })
-    const { records } = JSON.parse(cluster.requests[0]?.body ?? '') as { records: object[] }
-    assert.deepEqual(records.map(Object.keys), [['value'], ['text']])
-  })
-
-  test('stores everything as text when asked, and in the partition asked for', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
-    await produce('42\n', { url: cluster.url, text: true, partition: 3 })
-    assert.equal(cluster.requests[0]?.body, '{"records":[{"text":"42","partition":3}]}')
-  })
-
-  test('sends groups of at most --batch lines in order', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
-    const lines = await produce('a\nb\nc\nd\ne\n', { url: cluster.url, batch: 2, json: true })
-    const sent = cluster.requests.map(({ body }) =>
-      (JSON.parse(body) as { records: { text: string }[] }).records.map(({ text }) => text),
-    )
-    assert.deepEqual(sent, [['a', 'b'], ['c', 'd'], ['e']])
+    assert.deepEqual(await stored(), ['0@0 a', '0@1 b', '0@2 c', '0@3 d', '0@4 e'])
     assert.deepEqual(JSON.parse(lines[0] ?? ''), {
-      topic: 'orders',
+      topic: name,
       recordCount: 5,
       partitions: [{ partition: 0, firstOffset: 0, lastOffset: 4 }],
     })
   })
 
-  test('takes keys from a field and names the line that has none', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
-    const input = '{"id":7}\n{"id":"x"}\n{"other":1}\n'
-    await assert.rejects(
-      produce(input, { url: cluster.url, keyField: 'id', batch: 2 }),
-      (error) =>
-        error instanceof CommandError &&
-        error.message === "Line 3 has no string or number field 'id' to use as the key." &&
-        (error as { lines?: string[] }).lines?.[0] === 'Stored 2 records in orders (partition 0: 0 to 1).',
-    )
-    assert.equal(
-      cluster.requests[0]?.body,
-      '{"records":[{"value":{"id":7},"key":"7"},{"value":{"id":"x"},"key":"x"}]}',
-    )
+  await t.test('takes keys from a field and names the line that has none', async (t) => {
+    const { name, send, lines, stored } = await scene(t)
+    await assert.rejects(send('{"id":7}\n{"id":"x"}\n{"other":1}\n', { keyField: 'id', batch: 2 }), {
+      message: "Line 3 has no string or number field 'id' to use as the key.",
+    })
+    assert.deepEqual(lines, [`Stored 2 records in ${name} (partition 0: 0 to 1).`])
+    assert.deepEqual(await stored(), ['0@0 7 {"id":7}', '0@1 x {"id":"x"}'])
   })
 
-  test('takes a number as the key exactly as it is written', async (t) => {
-    const cluster = await startFakeCluster(t, storing())
+  await t.test('takes a number as the key exactly as it is written', async (t) => {
+    const { send, stored } = await scene(t)
     const ids = ['1850000000000000001', '1850000000000000002', '-0.10000000000000000001']
-    await produce(ids.map((id) => `{"a":{"id":1}, "id": ${id}}\n`).join(''), {
-      url: cluster.url,
-      keyField: 'id',
-    })
-    const keys = cluster.requests.flatMap(({ body }) =>
-      [...body.matchAll(/"key":"(.*?)"/g)].map(([, key]) => key),
+    await send(ids.map((id) => `{"a":{"id":1}, "id": ${id}}\n`).join(''), { keyField: 'id' })
+    assert.deepEqual(
+      (await stored()).map((line) => line.split(' ')[1]),
+      ids,
     )
-    assert.deepEqual(keys, ids)
   })
 
-  test('tries again with the same idempotency key when there is no leader, no answer or no outcome', async (t) => {
-    const store = storing()
-    let tries = 0
-    const cluster = await startFakeCluster(t, (request, response) => {
-      tries++
-      if (tries === 1) sendJson(response, 503, { code: 'no-leader', retryable: true, sideEffects: 'none' })
-      else if (tries === 2) response.destroy()
-      else if (tries === 3)
-        sendJson(response, 504, { code: 'outcome-unknown', retryable: false, sideEffects: 'possible' })
-      else store(request, response)
-    })
-    await produce('a\n', { url: cluster.url })
-    const keys = new Set(cluster.requests.map(({ headers }) => headers['idempotency-key']))
-    assert.equal(cluster.requests.length, 4)
-    assert.equal(keys.size, 1)
-    assert.ok(!keys.has(undefined))
+  await t.test(
+    'stores a record once although there is no quorum, no response or no outcome at first',
+    async (t) => {
+      const { send, stored, proxy } = await scene(t)
+      const faults: Fault[] = [NO_QUORUM, 'lost-response', OUTCOME_UNKNOWN]
+      proxy.fault = () => faults.shift()
+      await send('a\n')
+      assert.equal(proxy.requests.length, 4)
+      assert.deepEqual(await stored(), ['0@0 a'])
+    },
+  )
+
+  await t.test('gives up after --retry-seconds, and at once when trying again cannot help', async (t) => {
+    const { name, send, direct, proxy } = await scene(t)
+    proxy.fault = () => NO_QUORUM
+    await assert.rejects(send('a\n', { retrySeconds: 0 }), { exitCode: EXIT.tryAgain })
+    proxy.fault = () => {}
+    await direct(`topic set ${name} closed=true`)
+    await assert.rejects(send('a\n'), { exitCode: EXIT.refused, message: /closed/ })
+    assert.equal(proxy.requests.length, 2)
   })
 
-  test('gives up after --retry-seconds, and at once when trying again cannot help', async (t) => {
-    let problem = { code: 'no-quorum', detail: 'There is no quorum.', retryable: true, sideEffects: 'none' }
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 503, problem))
-    const ends = (exitCode: number) => errorOf(CommandError, { exitCode })
-    await assert.rejects(produce('a\n', { url: cluster.url, retrySeconds: 0 }), ends(EXIT.tryAgain))
-    problem = { code: 'topic-closed', detail: 'The topic is closed.', retryable: false, sideEffects: 'none' }
-    await assert.rejects(produce('a\n', { url: cluster.url }), ends(EXIT.refused))
-    assert.equal(cluster.requests.length, 2)
+  await t.test('reports an unknown outcome only if an earlier attempt may have been stored', async (t) => {
+    const { name, send, direct, proxy } = await scene(t)
+    const mayBeStored = {
+      exitCode: EXIT.refused,
+      message: / The records may still have been stored\.$/,
+      hint: /synod tail/,
+    }
+    const once = (...urls: string[]) => send('a\n', { cluster: clusterAt(...urls), retrySeconds: 0 })
+    await assert.rejects(once(DEAD_URL), { exitCode: EXIT.unavailable })
+    proxy.fault = () => 'lost-response'
+    await assert.rejects(once(proxy.url, DEAD_URL), mayBeStored)
+    await direct(`topic set ${name} closed=true`)
+    const faults = [OUTCOME_UNKNOWN]
+    proxy.fault = () => faults.shift()
+    await assert.rejects(send('a\n'), mayBeStored)
   })
+})
 
-  test('refuses a batch size out of bounds', async () => {
-    await assert.rejects(runCommand(command, 'produce', 'orders', '--batch', '1001'), CommandError)
-    await assert.rejects(runCommand(command, 'produce', 'orders', '--batch', '0'), CommandError)
-    await assert.rejects(runCommand(command, 'produce', 'orders', '--batch', 'x'), CommanderError)
-  })
+test('synod produce refuses a batch size out of bounds', async () => {
+  await assert.rejects(runCommand('produce', 'orders', '--batch', '1001'), CommandError)
+  await assert.rejects(runCommand('produce', 'orders', '--batch', '0'), CommandError)
+  await assert.rejects(runCommand('produce', 'orders', '--batch', 'x'), CommanderError)
 })

@@ -1,146 +1,121 @@
 import assert from 'node:assert/strict'
-import type { ServerResponse } from 'node:http'
-import { describe, test, type TestContext } from 'node:test'
-import { addCommand, tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
-import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
-import { errorOf } from '../../support/errors.ts'
+import { test } from 'node:test'
+import { postBatch } from '../../../src/cli/client/calls.ts'
+import { dataOf } from '../../../src/cli/client/cluster-client.ts'
+import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { eventually } from '../../support/eventually.ts'
-import { sendJson, startFakeCluster, type Answer, type FakeCluster } from '../fake-cluster.ts'
-import { collectOutput, runCommand, type Collected } from '../run-command.ts'
+import { pluck } from '../../support/lists.ts'
+import { NO_QUORUM } from '../faulty-proxy.ts'
+import { clusterAt, collectOutput, commandsAt, DEAD_URL } from '../run-command.ts'
+import { startTopicBroker } from '../topic-scene.ts'
 
-function line(partition: number, offset: number, text: string): string {
-  return `${JSON.stringify({ topic: 'orders', partition, offset, text })}\n`
-}
-
-function topicWith(highWatermarks: readonly (number | null)[]): unknown {
-  return {
-    name: 'orders',
-    id: 't1',
-    partitions: highWatermarks.map((highWatermark, partition) => ({ partition, highWatermark, logStart: 1 })),
+test('synod tail', async (t) => {
+  const openTopic = await startTopicBroker(t)
+  const scene = async (inner: typeof t, counts: readonly number[]) => {
+    const topic = await openTopic(inner, counts)
+    const streams = () =>
+      pluck(topic.proxy.requests, 'path').flatMap((path) => /stream\?from=([^&]*)/.exec(path)?.[1] ?? [])
+    /** Follows until the test ends. */
+    const follow = (options: Partial<TailOptions> = {}) => {
+      const { output, lines, notes } = collectOutput()
+      const abort = new AbortController()
+      const cluster = clusterAt(topic.proxy.url).with({ signal: abort.signal })
+      const ended = tail(topic.name, { cluster, follow: true, ...options }, output)
+      ended.catch(() => undefined)
+      inner.after(() => abort.abort())
+      const prints = (...wanted: string[]) => eventually(() => assert.deepEqual(lines.toSorted(), wanted))
+      return { lines, notes, ended, prints }
+    }
+    return { ...topic, streams, follow }
   }
-}
 
-/** Serves the topic's description and passes stream requests to `answer`. */
-function startStreams(t: TestContext, answer: Answer, id = () => 't1'): Promise<FakeCluster> {
-  return startFakeCluster(t, (request, response) => {
-    if (request.url.includes('/stream')) answer(request, response)
-    else sendJson(response, 200, { name: 'orders', id: id(), partitions: [] })
-  })
-}
+  await t.test(
+    'with --no-follow, prints the existing records, with --json as the broker sends them',
+    async (t) => {
+      const { name, run, cluster } = await scene(t, [1, 2])
+      assert.equal(await run(`tail ${name} --no-follow --partition 1`), '1@0 v0\n1@1 v1')
+      await postBatch(cluster, name, ['{"partition":0,"value":{"id": 12345678901234567890}}'], {})
+      assert.match(
+        await run(`tail ${name} --no-follow --partition 0 --from 1 --json`),
+        /^\{"topic":.*"value":\{"id": 12345678901234567890\}\}$/,
+      )
+    },
+  )
 
-/** Follows until the test ends. */
-function follow(
-  t: TestContext,
-  cluster: FakeCluster,
-  options: Partial<TailOptions> = {},
-): Collected & { ended: Promise<void> } {
-  const collected = collectOutput()
-  const abort = new AbortController()
-  const ended = tail('orders', { url: cluster.url, follow: true, ...options }, collected.output, abort.signal)
-  ended.catch(() => undefined)
-  t.after(async () => {
-    abort.abort()
-    await ended.catch(() => undefined)
-  })
-  return { ...collected, ended }
-}
-
-function streamsOf(cluster: FakeCluster): string[] {
-  return cluster.requests
-    .filter(({ url }) => url.includes('/stream'))
-    .map(({ url }) => decodeURIComponent(url.split('?')[1] ?? ''))
-}
-
-describe('synod tail', () => {
-  test('with --no-follow, prints the existing records and skips blank lines', async (t) => {
-    const cluster = await startFakeCluster(
-      t,
-      (_, response) => void response.end(`\n${line(0, 0, 'a')}\n${line(1, 5, 'b')}\n`),
-    )
-    const { output, lines } = collectOutput()
-    await tail('orders', { url: cluster.url, follow: false, partition: 1 }, output, undefined)
-    assert.deepEqual(lines, ['0@0 a', '1@5 b'])
-    assert.deepEqual(streamsOf(cluster), ['from=earliest&follow=false&partition=1'])
-  })
-
-  test('resumes a broken stream in each partition', async (t) => {
-    const answers: ((response: ServerResponse) => void)[] = [
-      (response) => response.write(line(0, 10, 'a') + line(1, 5, 'b') + line(0, 11, 'c')),
-      (response) => response.write(line(0, 12, 'd')),
-    ]
-    const cluster = await startStreams(t, (_, response) => answers.shift()?.(response))
-    const { lines, notes } = follow(t, cluster, { from: 'earliest' })
-    await eventually(() => assert.equal(lines.length, 3))
-    cluster.breakConnections()
-    await eventually(() => assert.equal(lines.length, 4))
-    assert.deepEqual(streamsOf(cluster), ['from=earliest&follow=true', 'from=0@12,1@6&follow=true'])
+  await t.test('resumes a broken stream in each partition', async (t) => {
+    const { follow, proxy, put, streams } = await scene(t, [2, 1])
+    const { prints, notes } = follow({ from: 'earliest' })
+    await prints('0@0 v0', '0@1 v1', '1@0 v0')
+    proxy.breakConnections()
+    await put({ partition: 0, text: 'new' })
+    await prints('0@0 v0', '0@1 v1', '0@2 new', '1@0 v0')
+    assert.deepEqual(streams().at(-1)?.split(',').sort(), ['0@2', '1@1'])
     assert.match(notes[0] ?? '', /^No broker responds at .* Retrying\.$/)
   })
 
-  test('does not resume in a topic that was deleted and created again', async (t) => {
-    let generation = 0
-    const answer: Answer = (_, response) => {
-      if (++generation > 2) sendJson(response, 400, { detail: 'The command read the new topic.' })
-      else response.end(line(0, generation, generation === 1 ? 'old' : 'new'))
+  await t.test(
+    'keeps its start position in a partition that had no records before a reconnect',
+    async (t) => {
+      for (const kind of ['offsets', 'time', 'cursor']) {
+        const { name, cluster, follow, proxy, put } = await scene(t, [3, 3])
+        const { cursor } = await dataOf(
+          cluster.api.GET('/v1/topics/{topic}/records', { params: { path: { topic: name } } }),
+        )
+        const storedMs = Date.now()
+        await eventually(() => assert.ok(Date.now() > storedMs))
+        const from =
+          { time: `time:${new Date().toISOString()}`, cursor: `cursor:${cursor}` }[kind] ?? '0@3,1@3'
+        await put({ partition: 0, text: 'x' })
+        const { prints } = follow({ from })
+        await prints('0@3 x')
+        proxy.breakConnections()
+        await put({ partition: 1, text: 'x' })
+        await prints('0@3 x', '1@3 x')
+      }
+    },
+  )
+
+  await t.test('resolves relative positions to offsets before streaming', async (t) => {
+    const { name, follow, direct, streams } = await scene(t, [9, 3])
+    await direct(`topic trim ${name} --partition 1 --before 3`)
+    follow()
+    await eventually(() => assert.deepEqual(streams(), ['0@9,1@3']))
+    follow({ from: '-5' })
+    await eventually(() => assert.deepEqual(streams(), ['0@9,1@3', '0@4,1@3']))
+  })
+
+  await t.test('does not resume in a topic that was deleted and created again', async (t) => {
+    const { follow, proxy, recreate, put } = await scene(t, [1])
+    const { prints, lines, ended } = follow({ from: 'earliest' })
+    await prints('0@0 v0')
+    proxy.fault = async ({ path }) => {
+      if (path.includes('/stream')) await recreate().then(() => put({ text: 'new' }))
     }
-    const cluster = await startStreams(t, answer, () => (generation < 2 ? 't1' : 't2'))
-    const { lines, ended } = follow(t, cluster, { from: 'earliest' })
-    await assert.rejects(ended, /orders was deleted and created again/)
-    assert.deepEqual(lines, ['0@1 old'])
+    proxy.breakConnections()
+    await assert.rejects(ended, /was deleted and created again/)
+    assert.deepEqual(lines, ['0@0 v0'])
   })
 
-  test('resolves relative positions to offsets before streaming', async (t) => {
-    const answer: Answer = ({ url }, response) => {
-      if (url.includes('/stream')) response.write(line(0, 40, 'a'))
-      else sendJson(response, 200, topicWith([40, 3]))
-    }
-    const latest = await startFakeCluster(t, answer)
-    const first = follow(t, latest)
-    await eventually(() => assert.equal(first.lines.length, 1))
-    assert.deepEqual(streamsOf(latest), ['from=0@40,1@3&follow=true'])
-    const last = await startFakeCluster(t, answer)
-    const second = follow(t, last, { from: '-5' })
-    await eventually(() => assert.equal(second.lines.length, 1))
-    assert.deepEqual(streamsOf(last), ['from=0@35,1@1&follow=true'])
-  })
-
-  test('resolves the offset separately if the topic lacks a high watermark', async (t) => {
-    const cluster = await startFakeCluster(t, ({ url }, response) => {
-      if (url.includes('/stream')) response.write(line(0, 40, 'a'))
-      else if (url.includes('/offsets')) sendJson(response, 200, { offset: 7 })
-      else sendJson(response, 200, topicWith([40, null]))
-    })
-    const { lines } = follow(t, cluster)
-    await eventually(() => assert.equal(lines.length, 1))
-    assert.deepEqual(streamsOf(cluster), ['from=0@40,1@7&follow=true'])
-    assert.ok(cluster.requests.some(({ url }) => url.endsWith('/partitions/1/offsets?at=latest')))
-  })
-
-  test('retries after a transient problem and fails at a permanent one', async (t) => {
-    const problems = [
-      { code: 'no-leader', detail: 'There is no leader.', retryable: true },
-      { code: 'topic-deleted', detail: 'The topic is gone.', retryable: false },
-    ]
-    const cluster = await startStreams(t, (_, response) => {
-      response.end(`${JSON.stringify({ problem: problems.shift() })}\n`)
-    })
-    const { ended, notes } = follow(t, cluster, { from: 'earliest', json: true })
-    await assert.rejects(ended, errorOf(CommandError, { message: 'The topic is gone.' }))
-    assert.deepEqual(notes, ['There is no leader. Retrying.'])
-  })
-
-  test('fails immediately if no broker responds at the start', async () => {
-    const { output } = collectOutput()
-    await assert.rejects(
-      tail('orders', { url: 'http://127.0.0.1:2', follow: true, from: 'earliest' }, output, undefined),
-      errorOf(CommandError, { exitCode: EXIT.unavailable }),
-    )
+  await t.test('retries after a transient problem and fails at a permanent one', async (t) => {
+    const { name, follow, proxy, direct } = await scene(t, [1])
+    const faults = [NO_QUORUM]
+    proxy.fault = ({ path }) => (path.includes('/stream') ? faults.shift() : undefined)
+    const { prints, notes, ended } = follow({ from: 'earliest' })
+    await prints('0@0 v0')
+    await direct(`topic delete ${name} --yes`)
+    await assert.rejects(ended, { exitCode: EXIT.refused, message: /deleted/ })
+    assert.deepEqual(notes, ['There is no quorum. Retrying.'])
   })
 })
 
-test('rejects options that do not fit a group', async () => {
-  const run = (...args: string[]) => runCommand({ addCommand }, 'tail', 'orders', ...args)
-  await assert.rejects(run('--mode', 'queue'), /--mode needs --group/)
-  await assert.rejects(run('--group', 'g', '--partition', '0'), /combined with --partition/)
-  await assert.rejects(run('--group', 'g', '--no-follow'), /combined with --no-follow/)
+test('synod tail fails at once if no broker responds at the start', async () => {
+  await assert.rejects(commandsAt(DEAD_URL)('tail orders'), { exitCode: EXIT.unavailable })
+})
+
+test('synod tail rejects options that do not fit a group', async () => {
+  const run = commandsAt(DEAD_URL)
+  await assert.rejects(run('tail orders --mode queue'), /--mode needs --group/)
+  await assert.rejects(run('tail orders --group g --partition 0'), /combined with --partition/)
+  await assert.rejects(run('tail orders --group g --no-follow'), /combined with --no-follow/)
 })

@@ -7,12 +7,12 @@ import { test } from 'node:test'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import { initFolder } from '../../../src/cli/tls/init-folder.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { runSynod } from '../run-synod.ts'
+import { runHere } from '../run-command.ts'
 
 test('init writes certificates that pass the strict checks of OpenSSL, and show describes them', async (t) => {
   const folder = tempDir(t)
   const path = (file: string) => join(folder, file)
-  const { code, out } = await runSynod(['tls', 'init', '10.0.0.1', 'Two.example,fd00::2', '--folder', folder])
+  const { code, out } = await runHere(['tls', 'init', '10.0.0.1', 'Two.example,fd00::2', '--folder', folder])
   assert.equal(code, EXIT.ok)
   assert.match(out, /certFile: \/etc\/synod\/tls\/10\.0\.0\.1\.pem/)
   for (const file of ['ca.key', '10.0.0.1.key']) assert.equal(statSync(path(file)).mode & 0o777, 0o600)
@@ -34,12 +34,12 @@ test('init writes certificates that pass the strict checks of OpenSSL, and show 
   )
   assert.throws(() => verify('-verify_ip', '10.0.0.2', '10.0.0.1.pem'), /mismatch/)
 
-  const shown = await runSynod(['tls', 'show', path('10.0.0.1.pem')])
+  const shown = await runHere(['tls', 'show', path('10.0.0.1.pem')])
   assert.match(
     shown.out,
     /^CN=10\.0\.0\.1\n {2}valid for {2}localhost, 10\.0\.0\.1, 127\.0\.0\.1\n.*in 365 days.*\(a CA\)/s,
   )
-  const refused = await runSynod(['tls', 'show', path('ca.key')])
+  const refused = await runHere(['tls', 'show', path('ca.key')])
   assert.deepEqual([refused.code, refused.out], [EXIT.usage, ''])
 })
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import {
   clusterFilePath,
+  lockFolder,
   newClusterSecret,
   readClusterFile,
   writeClusterFile,
@@ -68,5 +69,35 @@ describe('the cluster file', () => {
   test('has a key of 32 random bytes', () => {
     assert.match(newClusterSecret(), /^[0-9a-f]{64}$/)
     assert.notEqual(newClusterSecret(), newClusterSecret())
+  })
+})
+
+describe('lockFolder', () => {
+  test('refuses a second holder with one sentence, and frees the folder at release', async (t) => {
+    const folder = join(tempDir(t), 'data')
+    const lock = await lockFolder(folder)
+    await assert.rejects(
+      lockFolder(folder),
+      errorOf(CommandError, { exitCode: EXIT.dataFolder, message: /^Another synod dev is using/ }),
+    )
+    await lock.release()
+    await (await lockFolder(folder)).release()
+  })
+
+  test('locks a folder whose path is too long for a socket', async (t) => {
+    const folder = join(tempDir(t), 'x'.repeat(120))
+    const lock = await lockFolder(folder)
+    await assert.rejects(lockFolder(folder), CommandError)
+    await lock.release()
+  })
+
+  test('says in one sentence that a path cannot be a data folder', async (t) => {
+    const file = join(tempDir(t), 'file')
+    writeFileSync(file, '')
+    for (const path of [file, join(file, 'below')])
+      await assert.rejects(lockFolder(path), {
+        exitCode: EXIT.dataFolder,
+        message: /^The data folder .* cannot be written/,
+      })
   })
 })

@@ -1,22 +1,27 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import type { BrokerReadiness } from '../../../src/cli/client/probe.ts'
 import { checkCluster } from '../../../src/cli/doctor/cluster.ts'
-import type { BrokerView, Readiness, Report } from '../../../src/cli/doctor/views.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
-import { checkPartitions, type PartitionView } from '../../../src/cli/doctor/partitions.ts'
+import { checkPartitions } from '../../../src/cli/doctor/partitions.ts'
+import type { BrokerView, PartitionView } from '../../../src/cli/doctor/probe.ts'
 
-type Changes = Partial<Omit<BrokerView, 'own' | 'report'>>
+/** Undefined removes a member. */
+type Loose<Fields> = { [Name in keyof Fields]?: Fields[Name] | undefined }
+type Changes = Loose<Omit<BrokerView, 'own' | 'report'>>
 
 /** With `report` null, the broker has sent none. */
 function broker(
   id: string,
-  report: Partial<Report> | null = {},
+  report: Loose<Schemas['HealthReport']> | null = {},
   changes: Changes = {},
-  own: Partial<Readiness> = {},
+  own: Partial<BrokerReadiness> = {},
 ): BrokerView {
   const usual = {
     ready: true,
     controller: '1',
+    encryption: 'loopback',
     unheard: [],
     conditions: [],
     fingerprints: [],
@@ -30,7 +35,7 @@ function broker(
     ...(report && { report: { ...usual, ...report }, failedProbes: [] }),
     ...changes,
     own: { broker: id, isReady: true, reason: undefined, clockAheadMs: 400, ...own },
-  }
+  } as BrokerView
 }
 
 const THREE = ['1', '2', '3'].map((id) => broker(id))
@@ -96,7 +101,7 @@ describe('doctor on a cluster', () => {
       judged(broker('1', { unheard: ['3'] }), broker('2'), broker('3', {}, { state: 'dead' })),
       ['problem: The link from broker 3 to broker 1 is down.'],
     )
-    const failedProbes = [
+    const failedProbes: Schemas['FailedProbe'][] = [
       { peer: '1', outcome: 'drops-large' },
       { peer: '3', outcome: 'no-response' },
     ]
@@ -171,14 +176,15 @@ describe('doctor on a cluster', () => {
     assert.deepEqual(judged(broker('1')), ['warning: A cluster of one broker tolerates no failure.'])
   })
 
-  const partition = (number: number, changes: Partial<PartitionView> = {}): PartitionView => ({
-    topic: 'orders',
-    partition: number,
-    leader: '1',
-    replicas: ['1', '2', '3'],
-    inSync: ['1', '2', '3'],
-    ...changes,
-  })
+  const partition = (number: number, changes: Loose<PartitionView> = {}) =>
+    ({
+      topic: 'orders',
+      partition: number,
+      leader: '1',
+      replicas: ['1', '2', '3'],
+      inSync: ['1', '2', '3'],
+      ...changes,
+    }) as PartitionView
 
   test('warns about too few replicas if more brokers are available', () => {
     const few = [partition(0), partition(1, { replicas: ['1', '2'], inSync: ['1', '2'] })]
@@ -190,10 +196,10 @@ describe('doctor on a cluster', () => {
 
   test('counts partitions without a leader or with replicas behind, and names some', () => {
     assert.deepEqual(issuesOf(checkPartitions([], THREE)), [])
-    assert.deepEqual(issuesOf(checkPartitions([partition(0), partition(1, { inSync: null })], THREE)), [
+    assert.deepEqual(issuesOf(checkPartitions([partition(0), partition(1, { inSync: undefined })], THREE)), [
       'warning: 1 of 2 partitions are in an unknown state, because their leader did not respond: orders/1.',
     ])
-    const leaderless = [0, 1, 2, 3].map((number) => partition(number, { leader: null }))
+    const leaderless = [0, 1, 2, 3].map((number) => partition(number, { leader: undefined }))
     assert.deepEqual(issuesOf(checkPartitions([...leaderless, partition(4, { inSync: ['1'] })], THREE)), [
       'problem: 4 of 5 partitions have no leader: orders/0, orders/1, orders/2, ….',
       'problem: 1 of 5 partitions refuse writes because too few replicas are in sync: orders/4.',
@@ -203,7 +209,7 @@ describe('doctor on a cluster', () => {
 
 test('doctor passes on what each broker reports about its disk, its clock and internal topics', () => {
   const reporting = (id: string, name: string) =>
-    broker(id, { conditions: [{ name, message: `It is ${name}.` }] })
+    broker(id, { conditions: [{ name, message: `It is ${name}.`, lastedMs: 0 }] })
   const brokers = [
     'disk-full',
     'disk-slow',
@@ -225,7 +231,7 @@ test('doctor passes on what each broker reports about its disk, its clock and in
 
 test('doctor reports partitions that have a leader and still refuse writes', () => {
   const led = { partition: 0, leader: '1', replicas: ['1', '2', '3'] }
-  const partitions = [
+  const partitions: PartitionView[] = [
     { ...led, topic: 'a', inSync: ['1', '2'], config: { minInSync: 3 } },
     {
       ...led,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Report } from '../../../src/cli/doctor/views.ts'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { checkCertificateFiles, checkSecrets } from '../../../src/cli/doctor/secrets.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -9,12 +9,12 @@ import { LOCALHOST, replaceFile, TestCertificates } from '../../support/tls/cert
 const textOf = (findings: readonly Finding[]) =>
   findings.map(({ level, sentence }) => `${level}: ${sentence}`).join('\n')
 
-const check = (reports: readonly (Partial<Report> | undefined)[]) =>
+const check = (reports: readonly (Partial<Schemas['HealthReport']> | undefined)[]) =>
   textOf(
     checkSecrets(
       reports.map((report, index) => ({
         id: String(index + 1),
-        report: report && { fingerprints: [], certificates: [], ...report },
+        report: report && { fingerprints: [], certificates: [], encryption: 'loopback', ...report },
       })),
     ),
   )

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { describe, test } from 'node:test'
-import { EXIT } from '../../../src/cli/process/errors.ts'
-import { asCommandError } from '../../../src/cli/start-failure.ts'
+import { asCommandError, EXIT } from '../../../src/cli/process/errors.ts'
 
 async function failureAt(host: string): Promise<readonly [number, string]> {
   const server = createServer().listen({ host, port: 0 })

@@ -2,123 +2,81 @@ import assert from 'node:assert/strict'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, test, type TestContext } from 'node:test'
-import { exportTopic, type ExportOptions } from '../../../src/cli/transfer/export.ts'
-import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
-import { errorOf } from '../../support/errors.ts'
+import { test } from 'node:test'
+import { getTopic } from '../../../src/cli/client/calls.ts'
+import { UnreachableError } from '../../../src/cli/client/errors.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { sendJson, startFakeCluster, type FakeCluster } from '../fake-cluster.ts'
-import { collectOutput } from '../run-command.ts'
+import { startTopicBroker } from '../topic-scene.ts'
 
-function line(partition: number, offset: number): string {
-  return `{"topic":"orders","partition":${partition},"offset":${offset},"text":"v${offset}"}\n`
-}
+const placesIn = (text: string): string[] =>
+  [...text.matchAll(/^\{.*"partition":(\d+),"offset":(\d+),.*\}$/gm)].map(
+    ([, partition, offset]) => `${partition}@${offset}`,
+  )
 
-interface Fake {
-  /** The next offset of each partition. */
-  readonly ends: readonly number[]
-  /** Each stream breaks after this many records. */
-  readonly breakAfter?: number
-  readonly topicId?: string
-  readonly problemAt?: number
-}
-
-/** Serves a topic with the given ends and stream failures. */
-function startTopic(t: TestContext, fake: Fake): Promise<FakeCluster> {
-  return startFakeCluster(t, ({ url }, response) => {
-    const { pathname, searchParams } = new URL(url, 'http://x')
-    const partition = Number(/partitions\/(\d+)/.exec(pathname)?.[1] ?? searchParams.get('partition'))
-    const end = fake.ends[partition] ?? 0
-    if (pathname.endsWith('/offsets')) {
-      const at = searchParams.get('at')
-      const offset = at === 'earliest' ? 0 : at === 'latest' ? end : Number(at)
-      return sendJson(response, 200, { offset })
+test('synod topic export', async (t) => {
+  const openTopic = await startTopicBroker(t)
+  const scene = async (inner: typeof t, counts = [3, 1]) => {
+    const topic = await openTopic(inner, counts)
+    const { name, proxy } = topic
+    const file = join(tempDir(inner), 'orders.ndjson')
+    const run = (...flags: string[]) => topic.run(`topic export ${name}`, ...flags)
+    /** Leaves a file with two records. */
+    const interrupt = async () => {
+      proxy.fault = ({ path }) => (path.includes('/stream') ? { breakAfterLines: 2 } : undefined)
+      await assert.rejects(run('-o', file, '--retry-seconds', '0'), UnreachableError)
+      proxy.fault = () => {}
     }
-    if (!pathname.endsWith('/stream')) {
-      const partitions = fake.ends.map((_, index) => ({ partition: index }))
-      return sendJson(response, 200, { name: 'orders', id: fake.topicId ?? 't1', partitions })
-    }
-    const from = Number(searchParams.get('from'))
-    if (from === fake.problemAt)
-      return sendJson(response, 410, { code: 'offset-trimmed', detail: 'Gone.', retryable: false })
-    const to = Math.min(end, from + (fake.breakAfter ?? end), fake.problemAt ?? end)
-    for (let offset = from; offset < to; offset++) response.write(`\n${line(partition, offset)}`)
-    if (to < end && fake.problemAt === undefined) setImmediate(() => response.destroy())
-    else response.end()
-  })
-}
+    const whole = `${await topic.direct(`topic export ${name}`)}\n`
+    return { ...topic, run, file, whole, interrupt, content: () => readFileSync(file, 'utf8') }
+  }
 
-async function run(cluster: FakeCluster, options: Partial<ExportOptions> = {}): Promise<readonly string[]> {
-  const { output, lines, notes } = collectOutput()
-  const all = { url: cluster.url, from: 'earliest', until: 'latest', retrySeconds: 5, ...options }
-  await exportTopic('orders', all, output)
-  return [...lines, ...notes]
-}
-
-const WHOLE = [line(0, 0), line(0, 1), line(0, 2), line(1, 0)].join('')
-
-describe('synod topic export', () => {
-  test('fails if the topic was created again meanwhile', async (t) => {
-    let lookups = 0
-    const cluster = await startTopic(t, {
-      ends: [3, 1],
-      get topicId() {
-        return `t${++lookups}`
-      },
-    })
-    await assert.rejects(run(cluster), /deleted and created again/)
+  await t.test('writes each partition between the two ends, which are fixed first', async (t) => {
+    const { run, proxy, put } = await scene(t)
+    assert.deepEqual(placesIn(await run('--from', '0@1', '--until', '0@2')), ['0@1', '1@0'])
+    assert.equal(await run('--partition', '1', '--from', '1'), '')
+    assert.ok(proxy.requests.some(({ path }) => path.includes('linearizable=true')))
+    await assert.rejects(run('--from', '0@x'), { exitCode: EXIT.usage })
+    proxy.fault = async ({ path }) =>
+      void (path.includes('/stream') && (await put({ partition: 1, text: 'late' })))
+    assert.deepEqual(placesIn(await run()), ['0@0', '0@1', '0@2', '1@0'])
   })
 
-  test('writes each partition between the two ends, which are fixed first', async (t) => {
-    const cluster = await startTopic(t, { ends: [3, 1] })
-    assert.equal((await run(cluster)).map((text) => `${text}\n`).join(''), WHOLE)
-    assert.deepEqual(await run(cluster, { from: '0@1', until: '0@2' }), [
-      line(0, 1).trim(),
-      line(1, 0).trim(),
-    ])
-    assert.deepEqual(await run(cluster, { partition: 1, from: '1' }), [])
-    assert.ok(cluster.requests.some(({ url }) => url.includes('linearizable=true')))
-    await assert.rejects(run(cluster, { from: '0@x' }), CommandError)
+  await t.test('fails if the topic was created again meanwhile', async (t) => {
+    const { run, proxy, recreate } = await scene(t, [3])
+    proxy.fault = async ({ path }) => void (path.includes('/stream') && (await recreate()))
+    await assert.rejects(run(), /deleted and created again/)
   })
 
-  test('resumes a broken stream', async (t) => {
-    const cluster = await startTopic(t, { ends: [3, 1], breakAfter: 1 })
-    const printed = await run(cluster)
-    assert.equal(`${printed.slice(0, 4).join('\n')}\n`, WHOLE)
-    for (const note of printed.slice(4)) assert.match(note, /Retrying for up to 5 s\.$/)
+  await t.test('resumes a broken stream', async (t) => {
+    const { run, proxy, whole } = await scene(t)
+    proxy.fault = ({ path }) => (path.includes('/stream') ? { breakAfterLines: 1 } : undefined)
+    const printed = await run()
+    assert.equal(printed.slice(0, whole.length), whole)
+    assert.match(printed.slice(whole.length), /^(No broker responds .* Retrying for up to 30 s\.\n?)+$/)
   })
 
-  test('never overwrites a file, and suggests --resume', async (t) => {
-    const cluster = await startTopic(t, { ends: [1] })
-    const file = join(tempDir(t), 'orders.ndjson')
-    assert.deepEqual(await run(cluster, { output: file }), [`Wrote 1 record of orders into ${file}.`])
+  await t.test('never overwrites a file, and suggests --resume', async (t) => {
+    const { name, run, file } = await scene(t, [1])
+    assert.equal(await run('-o', file), `Wrote 1 record of ${name} into ${file}.`)
     assert.equal(existsSync(`${file}.progress`), false)
-    await assert.rejects(
-      run(cluster, { output: file }),
-      errorOf(CommandError, { exitCode: EXIT.usage, hint: /resume/ }),
-    )
-    assert.deepEqual(await run(cluster, { output: file, resume: true }), [
-      `Nothing to do: ${file} is complete.`,
-    ])
+    await assert.rejects(run('-o', file), { exitCode: EXIT.usage, hint: /resume/ })
+    assert.equal(await run('-o', file, '--resume'), `Nothing to do: ${file} is complete.`)
   })
 
-  test('resumes up to the original end and drops a partial line', async (t) => {
-    const file = join(tempDir(t), 'orders.ndjson')
-    const broken = await startTopic(t, { ends: [3, 1], problemAt: 2 })
-    await assert.rejects(run(broken, { output: file }), /Gone/)
-    assert.equal(readFileSync(file, 'utf8'), line(0, 0) + line(0, 1))
+  await t.test('resumes up to the original end and drops a partial line', async (t) => {
+    const { name, run, file, whole, interrupt, content, put } = await scene(t)
+    await interrupt()
+    assert.deepEqual(placesIn(content()), ['0@0', '0@1'])
     assert.equal(statSync(file).mode & 0o777, 0o600)
-    writeFileSync(file, `${readFileSync(file, 'utf8')}{"topic":"ord`)
-    const longer = await startTopic(t, { ends: [9, 9] })
-    assert.deepEqual(await run(longer, { output: file, resume: true }), [
-      `Wrote 2 records of orders into ${file}.`,
-    ])
-    assert.equal(readFileSync(file, 'utf8'), WHOLE)
+    writeFileSync(file, `${content()}{"topic":"ord`)
+    await put({ partition: 0, text: 'late' }, { partition: 1, text: 'late' })
+    assert.equal(await run('-o', file, '--resume'), `Wrote 2 records of ${name} into ${file}.`)
+    assert.equal(content(), whole)
   })
 
-  test('resumes after the disk filled up in the middle of a write', async (t) => {
-    const file = join(tempDir(t), 'orders.ndjson')
-    const cluster = await startTopic(t, { ends: [3, 1] })
+  await t.test('resumes after the disk filled up in the middle of a write', async (t) => {
+    const { run, file, whole, content } = await scene(t)
     const handle = await open(`${file}.probe`, 'w')
     await handle.close()
     let writeCount = 0
@@ -127,31 +85,35 @@ describe('synod topic export', () => {
       writeFileSync(file, bytes.subarray(0, 5))
       return { bytesWritten: 5 }
     })
-    await assert.rejects(run(cluster, { output: file }), /ENOSPC/)
+    await assert.rejects(run('-o', file), /ENOSPC/)
     write.mock.restore()
-    await run(cluster, { output: file, resume: true })
-    assert.equal(readFileSync(file, 'utf8'), WHOLE)
+    await run('-o', file, '--resume')
+    assert.equal(content(), whole)
   })
 
-  test('resumes an export that was interrupted before it created the file', async (t) => {
-    const file = join(tempDir(t), 'orders.ndjson')
+  await t.test('resumes an export that was interrupted before it created the file', async (t) => {
+    const { name, cluster, run, file, content } = await scene(t)
     const ranges = [{ partition: 0, nextOffset: 0, untilOffset: 1 }]
-    writeFileSync(`${file}.progress`, JSON.stringify({ topic: 'orders', topicId: 't1', ranges, bytes: 0 }))
-    await run(await startTopic(t, { ends: [3] }), { output: file, resume: true })
-    assert.equal(readFileSync(file, 'utf8'), line(0, 0))
+    const { id: topicId } = await getTopic(cluster, name)
+    writeFileSync(`${file}.progress`, JSON.stringify({ topic: name, topicId, ranges, bytes: 0 }))
+    await run('-o', file, '--resume')
+    assert.deepEqual(placesIn(content()), ['0@0'])
   })
 
-  test('refuses to resume a re-created topic or a truncated file', async (t) => {
-    const file = join(tempDir(t), 'orders.ndjson')
-    await assert.rejects(run(await startTopic(t, { ends: [3], problemAt: 2 }), { output: file }), /Gone/)
-    const recreated = await startTopic(t, { ends: [3], topicId: 't2' })
-    await assert.rejects(run(recreated, { output: file, resume: true }), /another topic/)
-    writeFileSync(file, '')
-    await assert.rejects(run(await startTopic(t, { ends: [3] }), { output: file, resume: true }), /shorter/)
-    writeFileSync(`${file}.progress`, 'x')
-    await assert.rejects(
-      run(await startTopic(t, { ends: [3] }), { output: file, resume: true }),
-      /not a valid progress file/,
-    )
-  })
+  await t.test(
+    'refuses to resume after a trim, with a truncated file, or in a re-created topic',
+    async (t) => {
+      const { name, run, file, interrupt, recreate, direct } = await scene(t)
+      const resume = () => run('-o', file, '--resume')
+      await interrupt()
+      await direct(`topic trim ${name} --partition 0 --before 3`)
+      await assert.rejects(resume(), { exitCode: EXIT.refused, message: /trimmed|begins at|no longer/ })
+      writeFileSync(file, '')
+      await assert.rejects(resume(), /shorter/)
+      await recreate()
+      await assert.rejects(resume(), /another topic/)
+      writeFileSync(`${file}.progress`, 'x')
+      await assert.rejects(resume(), /not a valid progress file/)
+    },
+  )
 })

@@ -8,8 +8,8 @@ const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false, 
 describe('recordOfLine', () => {
   test('treats null as an absent field', () => {
     const line = '{"partition":null,"key":null,"value":null,"text":"a","contentType":null}'
-    assert.equal(recordOfLine(line, 1, { ...KEPT }).body, '{"text":"a","partition":0}')
-    assert.equal(recordOfLine('{"value":null}', 1, { ...KEPT }).body, '{"value":null,"partition":0}')
+    assert.equal(recordOfLine(line, 1, { ...KEPT }).json, '{"text":"a","partition":0}')
+    assert.equal(recordOfLine('{"value":null}', 1, { ...KEPT }).json, '{"value":null,"partition":0}')
   })
 
   test('keeps the source text of batch fields and drops topic and offset', () => {
@@ -19,24 +19,8 @@ describe('recordOfLine', () => {
       lineNumber: 1,
       partition: 2,
       isChosen: false,
-      bytes: line.length,
-      body: '{"key":"k","value":{"n": 12345678901234567890},"headers":{"a":"b"},"timestamp":"2026-01-31T12:00:00.000Z","partition":2}',
+      json: '{"key":"k","value":{"n": 12345678901234567890},"headers":{"a":"b"},"timestamp":"2026-01-31T12:00:00.000Z","partition":2}',
     })
-  })
-
-  test('sends only text that is too long for a batch in its own request', () => {
-    const text = '\0'.repeat(900_000)
-    const fields = { key: 'k', text, contentType: 'text/ü', headers: { a: 'é' }, partition: 0 }
-    assert.deepEqual(recordOfLine(JSON.stringify(fields), 1, KEPT).body, {
-      query: { key: 'k' },
-      value: Buffer.from(text),
-      headers: {
-        'content-type': Buffer.from('text/ü').toString('latin1'),
-        'record-headers-base64': 'a=w6k=',
-      },
-    })
-    const short = JSON.stringify({ ...fields, text: 'a' })
-    assert.equal(recordOfLine(short, 1, KEPT).body, short)
   })
 
   test('chooses a partition if the line has none, or with --repartition', () => {

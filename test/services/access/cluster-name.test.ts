@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as clusterCommand from '../../../src/cli/commands/cluster.ts'
 import { runCommand } from '../../cli/run-command.ts'
 import { within } from '../../support/eventually.ts'
 import { startDev } from '../../support/dev-cluster.ts'
@@ -15,7 +14,7 @@ test('a cluster has one name, which all brokers know and keep', async (t) => {
   const { url } = cluster.broker('2')
   const body = Buffer.from(JSON.stringify({ name: '<b>prod' }))
   assert.equal((await call(url, '/v1/cluster', { method: 'PATCH', body })).status, 400)
-  const { lines } = await runCommand(clusterCommand, 'cluster', 'rename', 'prod-eu', '--url', url)
+  const { lines } = await runCommand('cluster', 'rename', 'prod-eu', '--url', url)
   assert.deepEqual(lines, ['The cluster is now called prod-eu.'])
   assert.equal((await about('2'))['name'], 'prod-eu')
 

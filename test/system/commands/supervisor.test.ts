@@ -5,6 +5,7 @@ import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { describe, test, type TestContext } from 'node:test'
+import { lockFolder } from '../../../src/cli/dev/cluster-file.ts'
 import {
   Supervisor,
   type BrokerEvent,
@@ -19,6 +20,7 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { fakeBroker } from './fake-broker.ts'
 
 const MODULE = new URL('../../../src/cli/dev/supervisor.js', import.meta.url).href
+const LOCK_MODULE = new URL('../../../src/cli/dev/cluster-file.js', import.meta.url).href
 
 function isRunning(pid: number): boolean {
   try {
@@ -171,4 +173,18 @@ describe('Supervisor', () => {
     assert.deepEqual(pluck(events, 'kind'), ['removed'])
     assert.deepEqual(supervisor.running, [])
   })
+})
+
+test('the lock of a folder is not held by a process that was killed', async (t) => {
+  const folder = tempDir(t)
+  const script = `await (await import(${JSON.stringify(LOCK_MODULE)})).lockFolder(${JSON.stringify(folder)}); console.log('held'); setInterval(() => {}, 1000)`
+  const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  await once(child.stdout, 'data')
+  await assert.rejects(lockFolder(folder), CommandError)
+  child.kill('SIGKILL')
+  await once(child, 'close')
+  assert.ok(existsSync(join(folder, 'dev.sock')))
+  await (await lockFolder(folder)).release()
 })

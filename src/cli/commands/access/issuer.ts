@@ -1,25 +1,15 @@
 import type { Command } from 'commander'
 import { parse, stringify } from 'yaml'
-import { withAdminOptions, type AdminOptions } from '../options.ts'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { dataOf } from '../../client/cluster-client.ts'
 import { readNamedFile } from '../../client/credentials.ts'
-import { hasNoOtherCredentials } from '../../access/key-api.ts'
-import { behindText, relativeText, warningText } from './text.ts'
 import { CommandError, EXIT, messageOf } from '../../process/errors.ts'
-import { call, callJson } from '../../client/errors.ts'
-import { outColors, printable, table, type Output } from '../../process/output.ts'
+import { outColors, type Output } from '../../process/output.ts'
+import { printable, table } from '../../process/text.ts'
+import { withAdminOptions, type ClientOptions } from '../options.ts'
+import { hasNoOtherCredentials, relativeText, warnIfBehind, warningText } from './shared.ts'
 
-interface IssuerJson {
-  readonly name: string
-  readonly kind: 'jwt' | 'certificate'
-  readonly issuer?: string
-  readonly audience?: string | readonly string[]
-  readonly login?: object
-  readonly rules: readonly object[]
-  readonly keyStatus?: { readonly count: number; readonly fetchedAt?: string; readonly problem?: string }
-}
-
-type ChangedIssuerJson = IssuerJson & { readonly brokersBehind: readonly string[] }
-
+const ISSUER = '/v1/issuers/{issuer}'
 /** Responses have these fields besides the settings. */
 const REPORTED = ['name', 'keyStatus', 'brokersBehind']
 const SET_HELP = `
@@ -33,7 +23,7 @@ The file is YAML or JSON. For example:
 
 To change an issuer: synod issuer show corp > corp.yaml, edit the file, and set it again.`
 
-export function addCommand(program: Command, output: Output): void {
+export function addIssuer(program: Command, output: Output): void {
   const issuer = program.command('issuer').description('accept JWTs or client certificates')
   const subcommand = (name: string, description: string) =>
     withAdminOptions(issuer.command(name).description(description))
@@ -42,38 +32,43 @@ export function addCommand(program: Command, output: Output): void {
     .argument('<name>', 'your name for it')
     .argument('<file>', 'its settings and rules')
     .addHelpText('after', SET_HELP)
-    .action((name: string, file: string, options: AdminOptions) => set(name, file, options, output))
-  subcommand('list', 'list the issuers and the state of their keys').action((options: AdminOptions) =>
+    .action((name: string, file: string, options: ClientOptions) => set(name, file, options, output))
+  subcommand('list', 'list the issuers and the state of their keys').action((options: ClientOptions) =>
     list(options, output),
   )
   subcommand('show', 'print an issuer in the form that `set` reads')
     .argument('<name>')
-    .action((name: string, options: AdminOptions) => show(name, options, output))
+    .action((name: string, options: ClientOptions) => show(name, options, output))
   subcommand('remove', 'stop accepting an issuer’s credentials, and end their connections')
     .argument('<name>')
-    .action((name: string, options: AdminOptions) => remove(name, options, output))
+    .action((name: string, options: ClientOptions) => remove(name, options, output))
 }
 
-async function set(name: string, file: string, { url, json }: AdminOptions, output: Output): Promise<void> {
-  const settings = readSettings(file)
-  const isFirst = await hasNoOtherCredentials(undefined, url)
-  const response = await call(url, pathOf(name), { method: 'PUT', json: settings })
-  const issuer = (await response.json()) as ChangedIssuerJson
+async function set(
+  name: string,
+  file: string,
+  { cluster, json }: ClientOptions,
+  output: Output,
+): Promise<void> {
+  // The broker validates it.
+  const body = readSettings(file) as Schemas['IssuerSpec']
+  const isFirst = await hasNoOtherCredentials(cluster)
+  const { data, response } = await cluster.api.PUT(ISSUER, { params: { path: { issuer: name } }, body })
+  const issuer = data!
   const verb = response.status === 201 ? 'Created' : 'Replaced'
   const accepted = issuer.kind === 'jwt' ? `the JWTs of ${issuer.issuer}` : 'client certificates'
   if (json === true) output.line(JSON.stringify(issuer))
   else output.line(`${verb} the issuer ${outColors.bold(name)}. Brokers accept ${printable(accepted)}.`)
   if (issuer.login !== undefined)
     output.note(
-      `At the issuer, allow the redirect URI ${new URL(`/console/login/${name}`, url).href}, and the same path at each other address of the console.`,
+      `At the issuer, allow the redirect URI ${new URL(`/console/login/${name}`, cluster.url).href}, and the same path at each other address of the console.`,
     )
   if (isFirst) output.note(warningText('From now on, every request needs credentials.'))
-  const behind = behindText(issuer, 'does not apply the change yet')
-  if (behind !== undefined) output.note(behind)
+  warnIfBehind(issuer, 'does not apply the change yet', output)
 }
 
-async function list({ url, json }: AdminOptions, output: Output): Promise<void> {
-  const issuers = await listIssuers(url)
+async function list({ cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const { items: issuers } = await dataOf(cluster.api.GET('/v1/issuers'))
   if (json === true) return output.line(JSON.stringify({ issuers }))
   if (issuers.length === 0) return output.note('There are no issuers. To add one: synod issuer set NAME FILE')
   const rows = issuers.map(({ name, kind, issuer = '', audience = '', rules, keyStatus }) => {
@@ -91,27 +86,18 @@ async function list({ url, json }: AdminOptions, output: Output): Promise<void> 
   for (const issuer of issuers) noteProblem(issuer, output)
 }
 
-async function show(name: string, { url, json }: AdminOptions, output: Output): Promise<void> {
-  const issuer = await callJson<IssuerJson>(url, pathOf(name))
+async function show(name: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const issuer = await dataOf(cluster.api.GET(ISSUER, { params: { path: { issuer: name } } }))
   output.line(json === true ? JSON.stringify(issuer) : stringify(settingsOf(issuer)).trimEnd())
   noteProblem(issuer, output)
 }
 
-async function remove(name: string, { url, json }: AdminOptions, output: Output): Promise<void> {
-  const wasLast = await hasNoOtherCredentials(name, url)
-  const issuer = await callJson<ChangedIssuerJson>(url, pathOf(name), { method: 'DELETE' })
+async function remove(name: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const wasLast = await hasNoOtherCredentials(cluster, name)
+  const issuer = await dataOf(cluster.api.DELETE(ISSUER, { params: { path: { issuer: name } } }))
   output.line(json === true ? JSON.stringify(issuer) : `Removed the issuer ${outColors.bold(name)}.`)
   if (wasLast) output.note(warningText('No key and no issuer is left. A cluster on loopback is open again.'))
-  const behind = behindText(issuer, 'still accepts the issuer, so stop it')
-  if (behind !== undefined) output.note(behind)
-}
-
-async function listIssuers(url: string): Promise<readonly IssuerJson[]> {
-  return (await callJson<{ items: IssuerJson[] }>(url, 'v1/issuers')).items
-}
-
-function pathOf(name: string): string {
-  return `v1/issuers/${encodeURIComponent(name)}`
+  warnIfBehind(issuer, 'still accepts the issuer, so stop it', output)
 }
 
 function readSettings(file: string): object {
@@ -138,7 +124,7 @@ function settingsOf(issuer: object): object {
   return Object.fromEntries(Object.entries(issuer).filter(([field]) => !REPORTED.includes(field)))
 }
 
-function noteProblem({ name, keyStatus }: IssuerJson, output: Output): void {
+function noteProblem({ name, keyStatus }: Schemas['Issuer'], output: Output): void {
   if (keyStatus?.problem === undefined) return
   const consequence =
     keyStatus.count === 0

@@ -1,22 +1,56 @@
-import type { Command } from 'commander'
-import { withAdminOptions, type AdminOptions } from '../options.ts'
+// `synod key` and `synod token`.
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { GRANT, GRANT_HINT } from '../../../services/access/grants.ts'
+import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'
+import type { Limits } from '../../../services/access/principal.ts'
+import { dataOf, given } from '../../client/cluster-client.ts'
+import { parseDuration, sizeOf } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { errorColors, outColors, type Output } from '../../process/output.ts'
+import { table } from '../../process/text.ts'
+import { withAdminOptions, withClientOptions, type ClientOptions } from '../options.ts'
 import {
-  createKey,
-  findKey,
+  fieldsText,
   hasNoOtherCredentials,
   isRealKey,
   listKeys,
-  type ChangedKeyJson,
-  type KeyJson,
-} from '../../access/key-api.ts'
-import { expiry, grantOption, GRANTS_HELP, limitOption, type LimitChanges } from '../../access/key-options.ts'
-import { behindText, fieldsText, keyFields, keysTable, rightsFields, warningText } from './text.ts'
-import { CommandError, EXIT } from '../../process/errors.ts'
-import { call, callJson } from '../../client/errors.ts'
-import { errorColors, outColors, type Output } from '../../process/output.ts'
+  relativeText,
+  rightsFields,
+  timeText,
+  warnIfBehind,
+  warningText,
+  type Field,
+} from './shared.ts'
 
-interface KeyOptions extends AdminOptions {
-  readonly grant?: readonly string[]
+const LIMIT_NAMES = Object.keys({
+  requestsPerSecond: true,
+  produceBytesPerSecond: true,
+  readBytesPerSecond: true,
+  streams: true,
+  partitions: true,
+} satisfies Record<keyof Limits, true>)
+
+type LimitChanges = Readonly<Record<string, number | null>>
+
+const GRANTS_HELP = `
+Grants:
+  read:TOPICS     read records
+  produce:TOPICS  append records
+  manage:TOPICS   create, change, trim and delete topics
+  join:GROUPS     be a member of consumer groups; also needs read
+  observe         see brokers, operations, metrics and the settings of topics
+  operate         observe, move partitions, and drain and remove brokers
+  admin           everything, including keys
+TOPICS and GROUPS are a name, or a prefix with an asterisk: 'read:orders-*'.
+
+Limits:
+  ${LIMIT_NAMES.join(', ')}`
+
+type Key = Schemas['Key']
+
+interface KeyOptions extends ClientOptions {
+  readonly grant?: string[]
   readonly limit?: LimitChanges
   readonly expires?: string
 }
@@ -38,7 +72,18 @@ const NO_ADMINISTRATOR =
   'No key has the grant admin, so no key can manage the others. The cluster secret can create one:\n' +
   '  synod key create ops --grant admin --config broker.yaml   (for synod dev: --data FOLDER)'
 
-export function addCommand(program: Command, output: Output): void {
+interface TokenOptions extends ClientOptions {
+  readonly grant?: string[]
+  readonly subject?: string
+  readonly expires?: number
+}
+
+const TOKEN_HELP = `
+A token never allows more than its key, and stops working when the key is revoked.
+Only the token goes to standard output. Example:
+  synod token create --grant 'read:news.*' --subject ada --expires 15m`
+
+export function addKey(program: Command, output: Output): void {
   const key = program.command('key').description('create, list, change and revoke keys')
   const subcommand = (name: string, description: string) =>
     withAdminOptions(key.command(name).description(description))
@@ -50,10 +95,10 @@ export function addCommand(program: Command, output: Output): void {
     .addOption(limitOption())
     .addHelpText('after', CREATE_HELP)
     .action((name: string, options: KeyOptions) => create(name, options, output))
-  subcommand('list', 'list the keys').action((options: AdminOptions) => list(options, output))
+  subcommand('list', 'list the keys').action((options: ClientOptions) => list(options, output))
   subcommand('show', 'show a key, without its secret')
     .argument(...KEY_ARGUMENT)
-    .action((text: string, options: AdminOptions) => show(text, options, output))
+    .action((text: string, options: ClientOptions) => show(text, options, output))
   subcommand('alter', 'change a key; the key `anonymous` stands for callers without credentials')
     .argument(...KEY_ARGUMENT)
     .addOption(grantOption('--grant', 'replace all grants').conflicts(['addGrant', 'removeGrant']))
@@ -67,18 +112,35 @@ export function addCommand(program: Command, output: Output): void {
   subcommand('revoke', 'revoke a key and its tokens, and end its connections')
     .argument(...KEY_ARGUMENT)
     .option('--yes', 'confirm the revocation of the last key with the grant admin')
-    .action((text: string, options: AdminOptions & { yes?: boolean }) => revoke(text, options, output))
+    .action((text: string, options: ClientOptions & { yes?: boolean }) => revoke(text, options, output))
+}
+
+export function addToken(program: Command, output: Output): void {
+  const token = program.command('token').description('create short-lived tokens')
+  withClientOptions(token.command('create').description('create a token from the key in SYNOD_KEY'))
+    .addOption(grantOption('--grant', 'allow only this, instead of all that the key allows'))
+    .option('--subject <name>', 'the user of the token, for the audit log')
+    .option('--expires <duration>', 'the lifetime, at most 24h (default: 1h)', durationMs)
+    .addHelpText('after', TOKEN_HELP)
+    .action(async ({ cluster, json, grant: grants, subject, expires: expiresInMs }: TokenOptions) => {
+      const body = given({ grants, subject, expiresInMs })
+      const created = await dataOf(cluster.api.POST('/v1/tokens', { body }))
+      if (json === true) return output.line(JSON.stringify(created))
+      output.note(`Created a token that expires at ${timeText(created.expiresAt)}.`)
+      output.line(outColors.cyan(created.token))
+    })
 }
 
 async function create(name: string, options: KeyOptions, output: Output): Promise<void> {
-  const { url, grant: grants, limit = {}, expires } = options
-  const isFirst = await hasNoOtherCredentials(undefined, url)
-  const created = await createKey(url, {
+  const { cluster, grant: grants = [], limit = {}, expires = 'never' } = options
+  const isFirst = await hasNoOtherCredentials(cluster)
+  const body = {
     name,
     grants,
     limits: Object.fromEntries(Object.entries(limit).filter(([, value]) => value !== null)),
-    expiresAt: expires === 'never' ? undefined : expires,
-  })
+    ...(expires === 'never' ? {} : { expiresAt: expires }),
+  }
+  const created = await dataOf(cluster.api.POST('/v1/keys', { body }))
   if (options.json === true) output.line(JSON.stringify(created))
   else {
     output.note(`Created the key ${errorColors.bold(name)}.`)
@@ -88,33 +150,34 @@ async function create(name: string, options: KeyOptions, output: Output): Promis
   }
   if (isFirst) output.note(warningText('This is the first key. From now on, every request needs one.'))
   if (isFirst && !isAdministrator(created)) output.note(warningText(NO_ADMINISTRATOR))
-  noteIfAny(behindText(created, 'does not know the key yet'), output)
+  warnIfBehind(created, 'does not know the key yet', output)
 }
 
-async function list({ url, json }: AdminOptions, output: Output): Promise<void> {
-  const keys = await listKeys(url)
+async function list({ cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const keys = await listKeys(cluster)
   if (json === true) output.line(JSON.stringify({ keys }))
   else if (keys.some(isRealKey)) output.line(keysTable(keys))
   else output.note('There are no keys. To create the first one: synod key create ops --grant admin')
 }
 
-async function show(text: string, { url, json }: AdminOptions, output: Output): Promise<void> {
-  const key = await callJson<KeyJson>(url, `v1/keys/${findKey(await listKeys(url), text).id}`)
+async function show(text: string, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const params = { path: { key: findKey(await listKeys(cluster), text).id } }
+  const key = await dataOf(cluster.api.GET('/v1/keys/{key}', { params }))
   output.line(
     json === true ? JSON.stringify(key) : `${outColors.bold(key.name)}\n${fieldsText(keyFields(key))}`,
   )
 }
 
 async function alter(text: string, options: AlterOptions, output: Output): Promise<void> {
-  const { url, name, grant, addGrant, removeGrant, limit: limits, expires } = options
+  const { cluster, name, grant, addGrant, removeGrant, limit: limits, expires } = options
   if ([name, grant, addGrant, removeGrant, limits, expires].every((value) => value === undefined))
     throw new CommandError(EXIT.usage, 'There is nothing to change.', {
       hint: 'Use --grant, --add-grant, --remove-grant, --expires, --limit or --name.',
     })
-  const keys = await listKeys(url)
-  const path = `v1/keys/${findKey(keys, text).id}`
-  const response = await call(url, path)
-  const before = (await response.json()) as KeyJson
+  const keys = await listKeys(cluster)
+  const params = { path: { key: findKey(keys, text).id } }
+  const { data, response } = await cluster.api.GET('/v1/keys/{key}', { params })
+  const before = data!
   const unknown = removeGrant?.find((each) => !before.grants.includes(each))
   if (unknown !== undefined)
     throw new CommandError(EXIT.refused, `The key ${before.name} does not have the grant ${unknown}.`, {
@@ -122,49 +185,127 @@ async function alter(text: string, options: AlterOptions, output: Output): Promi
     })
   const kept = before.grants.filter((each) => removeGrant?.includes(each) !== true)
   const grants = grant ?? [...new Set([...kept, ...(addGrant ?? [])])]
-  const key = await callJson<ChangedKeyJson>(url, path, {
-    method: 'PATCH',
-    // The ETag keeps this from undoing a change that another administrator has just made.
-    headers: {
-      'content-type': 'application/merge-patch+json',
-      'if-match': response.headers.get('etag') ?? '*',
-    },
-    json: { name, grants, limits, expiresAt: expires === 'never' ? null : expires },
-  })
+  // The ETag keeps this from undoing a change that another administrator has just made.
+  const headers = {
+    'content-type': 'application/merge-patch+json',
+    'if-match': response.headers.get('etag') ?? '*',
+  }
+  const body = given({ name, grants, limits, expiresAt: expires === 'never' ? null : expires })
+  const key = await dataOf(cluster.api.PATCH('/v1/keys/{key}', { params, headers, body }))
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Changed the key ${outColors.bold(key.name)}.\n${fieldsText(keyFields(key))}`)
   if (isLastAdministrator(before, keys) && !isAdministrator(key)) output.note(warningText(NO_ADMINISTRATOR))
-  noteIfAny(behindText(key, 'still applies the old grants'), output)
+  warnIfBehind(key, 'still applies the old grants', output)
 }
 
 async function revoke(
   text: string,
-  options: AdminOptions & { yes?: boolean },
+  options: ClientOptions & { yes?: boolean },
   output: Output,
 ): Promise<void> {
-  const keys = await listKeys(options.url)
+  const keys = await listKeys(options.cluster)
   const found = findKey(keys, text)
   if (isLastAdministrator(found, keys) && options.yes !== true)
     throw new CommandError(EXIT.usage, `${found.name} is the last key with the grant admin.`, {
       hint: 'Create its successor first, or confirm with --yes.',
     })
-  const key = await callJson<ChangedKeyJson>(options.url, `v1/keys/${found.id}`, { method: 'DELETE' })
+  const key = await dataOf(
+    options.cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: found.id } } }),
+  )
   if (options.json === true) output.line(JSON.stringify(key))
   else output.line(`Revoked the key ${outColors.bold(key.name)} (${key.id}) and its tokens.`)
   if (keys.filter(isRealKey).length === 1)
     output.note(warningText('No key is left. A cluster on loopback without an issuer is open again.'))
   else if (isLastAdministrator(found, keys)) output.note(warningText(NO_ADMINISTRATOR))
-  noteIfAny(behindText(key, 'still accepts the key, so stop it'), output)
+  warnIfBehind(key, 'still accepts the key, so stop it', output)
 }
 
-function isAdministrator({ grants, expiresAt }: KeyJson): boolean {
+function isAdministrator({ grants, expiresAt }: Key): boolean {
   return grants.includes('admin') && (expiresAt === undefined || Date.parse(expiresAt) > Date.now())
 }
 
-function isLastAdministrator(key: KeyJson, keys: readonly KeyJson[]): boolean {
+function isLastAdministrator(key: Key, keys: readonly Key[]): boolean {
   return isAdministrator(key) && !keys.some((other) => other.id !== key.id && isAdministrator(other))
 }
 
-function noteIfAny(text: string | undefined, output: Output): void {
-  if (text !== undefined) output.note(text)
+/** Finds a key by its id, by its name if that is unique, or by its secret, which is how a leaked key turns up. */
+function findKey(keys: readonly Key[], text: string): Key {
+  const wanted = text.startsWith(KEY_PREFIX) ? text.slice(KEY_PREFIX.length).split('_')[0]! : text
+  const byId = KEY_ID.test(wanted) ? keys.filter(({ id }) => id === wanted) : []
+  const [key, ...others] = byId.length > 0 ? byId : keys.filter(({ name }) => name === wanted)
+  if (key === undefined)
+    throw new CommandError(EXIT.refused, `No key has the id or name '${wanted}'.`, {
+      hint: 'List the keys with `synod key list`.',
+    })
+  if (others.length === 0) return key
+  const choices = [key, ...others].map(({ id, createdAt }) => `  ${id}  created ${createdAt}`)
+  throw new CommandError(EXIT.usage, `${choices.length} keys have the name '${wanted}'.`, {
+    hint: ['Use one of their ids:', ...choices].join('\n'),
+  })
+}
+
+function keyFields(key: Schemas['KeyDetails']): Field[] {
+  return [
+    ['id', key.id],
+    ...rightsFields(key),
+    ['created', key.createdAt && timeText(key.createdAt)],
+    ['last used', key.lastUsedAt && timeText(key.lastUsedAt)],
+  ]
+}
+
+/** Sorted by name. The entry `anonymous` appears only if it has grants. */
+function keysTable(keys: readonly Key[]): string {
+  const rows = keys
+    .filter((key) => isRealKey(key) || key.grants.length > 0)
+    .toSorted((a, b) => a.name.localeCompare(b.name) || (a.createdAt ?? '').localeCompare(b.createdAt ?? ''))
+    .map(({ id, name, createdAt, expiresAt, grants }) => [
+      name,
+      id,
+      createdAt?.slice(0, 10) ?? '',
+      expiresAt === undefined ? 'never' : expiryText(expiresAt),
+      grants.join(' ') || 'none',
+    ])
+  return table(['name', 'id', 'created', 'expires', 'grants'], rows)
+}
+
+function expiryText(time: string): string {
+  return Date.parse(time) > Date.now() ? relativeText(time) : 'expired'
+}
+
+function grantOption(flag: string, description: string): Option {
+  return new Option(`${flag} <grant>`, `${description}; can be repeated`).argParser(
+    (text, before: readonly string[] | undefined) => {
+      const grants = text.split(/[\s,]+/)
+      if (!grants.every((grant) => GRANT.test(grant))) throw new InvalidArgumentError(GRANT_HINT)
+      return [...new Set([...(before ?? []), ...grants])]
+    },
+  )
+}
+
+function limitOption(): Option {
+  const description = 'a limit, such as produceBytesPerSecond=1MiB or streams=none; can be repeated'
+  return new Option('--limit <name=value>', description).argParser(
+    (text, before: LimitChanges | undefined) => {
+      const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(text) ?? []
+      const limit = value === 'none' ? null : sizeOf(value)
+      if (!LIMIT_NAMES.includes(name) || limit === undefined)
+        throw new InvalidArgumentError(`Use NAME=NUMBER or NAME=none, with one of ${LIMIT_NAMES.join(', ')}.`)
+      return { ...before, [name]: limit }
+    },
+  )
+}
+
+/** '15m' -> 900_000. */
+function durationMs(text: string): number {
+  const ms = /^[1-9]\d{0,4}[smhd]$/.test(text) ? parseDuration(text) : undefined
+  if (ms === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
+  return ms
+}
+
+/** Parses a duration from now or a date into an RFC 3339 time, and keeps 'never'. */
+function expiry(text: string): string {
+  if (text === 'never') return text
+  const atMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Date.now() + durationMs(text)
+  if (Number.isNaN(atMs)) throw new InvalidArgumentError('Use a date such as 2030-01-31.')
+  return new Date(atMs).toISOString()
 }

@@ -1,22 +1,24 @@
 import type { Command } from 'commander'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../../services/access/principal.ts'
-import { withAdminOptions, type AdminOptions } from '../options.ts'
-import { whoAmI, type CallerJson } from '../../access/key-api.ts'
-import { fieldsText, limitsText, rightsFields } from './text.ts'
-import { outColors, printable, type Output } from '../../process/output.ts'
+import { dataOf } from '../../client/cluster-client.ts'
+import { outColors, type Output } from '../../process/output.ts'
+import { printable } from '../../process/text.ts'
+import { withAdminOptions, type ClientOptions } from '../options.ts'
+import { fieldsText, limitsText, rightsFields } from './shared.ts'
 
-export function addCommand(program: Command, output: Output): void {
+export function addWhoami(program: Command, output: Output): void {
   withAdminOptions(
     program
       .command('whoami')
       .description('show your credentials, their grants, and what each rule of an issuer gives'),
-  ).action(async ({ url, json }: AdminOptions) => {
-    const caller = await whoAmI(url)
-    output.line(json === true ? JSON.stringify(caller) : callerText(caller, url))
+  ).action(async ({ cluster, json }: ClientOptions) => {
+    const caller = await dataOf(cluster.api.GET('/v1/whoami'))
+    output.line(json === true ? JSON.stringify(caller) : callerText(caller, cluster.url))
   })
 }
 
-function callerText(caller: CallerJson, url: string): string {
+function callerText(caller: Schemas['Caller'], url: string): string {
   const { principal, name, grants, isOpen } = caller
   if (isOpen) return `The cluster at ${url} is open: it has no keys, and every caller may do everything.`
   if (principal === CLUSTER_SECRET) return `You are an administrator at ${url}, by the cluster secret.`
@@ -25,7 +27,7 @@ function callerText(caller: CallerJson, url: string): string {
   return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller), ['left now', limitsText(caller.remaining) || undefined]])}${rulesText(caller)}`
 }
 
-function rulesText({ rules }: CallerJson): string {
+function rulesText({ rules }: Schemas['Caller']): string {
   if (rules === undefined) return ''
   if (rules.length === 0) return '\nYour issuer has no rules.'
   const lines = rules.map(({ claim, outcome, detail }, index) => {

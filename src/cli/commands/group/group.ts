@@ -1,30 +1,18 @@
 import { Option, type Command } from 'commander'
+import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
+import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
+import { dataOf, given } from '../../client/cluster-client.ts'
+import { POSITIONS, setting, wholeNumber } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
-import {
-  groupPath,
-  listItems,
-  type GroupInfoJson,
-  type GroupStatusJson,
-  type GroupSummaryJson,
-  type SeekJson,
-} from '../../group/group-api.ts'
-import { configText, listText, seekText, statusText } from './text.ts'
+import type { Output } from '../../process/output.ts'
+import { withClientOptions, type ClientOptions } from '../options.ts'
 import { addRecordCommands } from './records.ts'
 import { deadLetterText, redrive, REDRIVE_HELP } from './redrive.ts'
-import { print, subcommands, title, type Run } from './subcommands.ts'
-import { call, callJson } from '../../client/errors.ts'
-import type { Output } from '../../process/output.ts'
-import { topicPath, whichCluster } from '../../client/calls.ts'
-import {
-  setting,
-  wholeNumber,
-  POSITIONS,
-  withClientOptions,
-  type ClientOptions,
-} from '../../process/arguments.ts'
+import { GROUP_ROUTE, print, subcommands, title, type GroupRun } from './subcommands.ts'
+import { configText, listText, seekText, statusText } from './text.ts'
 
-export function addCommand(program: Command, output: Output): void {
+export function addGroup(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')
   const add = subcommands(group, output)
 
@@ -57,8 +45,8 @@ export function addCommand(program: Command, output: Output): void {
       (text, before: number[] | undefined) => [...(before ?? []), wholeNumber(text)],
     )
     .option('--dry-run', 'show the effect, but change nothing')
-  add('pause', 'stop delivering records', (run: Run) => setPaused(run, true))
-  add('resume', 'continue delivering records', (run: Run) => setPaused(run, false))
+  add('pause', 'stop delivering records', (run: GroupRun) => setPaused(run, true))
+  add('resume', 'continue delivering records', (run: GroupRun) => setPaused(run, false))
   addRecordCommands(add)
   add('redrive', 'copy the dead letters of a group back to its topic', redrive)
     .option('--from <topic>', 'the topic with the dead letters (default: the deadLetterTopic of the group)')
@@ -78,14 +66,21 @@ function settingsHelp({ command }: { readonly command: Command }): string {
 
 async function list(
   topic: string | undefined,
-  { url, json, prefix }: ClientOptions & { prefix: string },
+  { cluster, json, prefix }: ClientOptions & { prefix: string },
   output: Output,
 ): Promise<void> {
-  const path = `${topic === undefined ? 'v1' : topicPath(topic)}/groups`
-  const groups: GroupSummaryJson[] = []
+  const load = (page: object) => {
+    const query = { prefix, ...page }
+    return topic === undefined
+      ? dataOf(cluster.api.GET('/v1/groups', { params: { query } }))
+      : dataOf(cluster.api.GET('/v1/topics/{topic}/groups', { params: { path: { topic }, query } }))
+  }
+  const groups: Schemas['GroupSummary'][] = []
   let isIncomplete = false
-  for await (const item of listItems(url, path, { prefix }, () => (isIncomplete = true)))
-    groups.push(JSON.parse(item) as GroupSummaryJson)
+  for await (const { items, incomplete = false } of pages(load)) {
+    groups.push(...items)
+    isIncomplete ||= incomplete
+  }
   if (json === true) output.line(JSON.stringify({ groups }))
   else if (groups.length > 0) output.line(listText(groups))
   else if (!isIncomplete)
@@ -100,17 +95,21 @@ async function list(
     )
 }
 
-async function show(run: Run): Promise<void> {
-  const group = await callJson<GroupStatusJson>(run.url, groupPath(run))
+async function show(run: GroupRun): Promise<void> {
+  const group = await getGroup(run.cluster, run)
   const from = run.json === true ? null : group.config.deadLetterTopic
   print(run, group, statusText(group, from === null ? '' : await deadLetterText(run, from)))
 }
 
-async function create(run: Run<{ mode?: string; from?: string; config?: object }>): Promise<void> {
+async function create(run: GroupRun<Schemas['GroupSpec']>): Promise<void> {
   const { mode, from, config } = run
   checkSettings(config ?? {})
-  const response = await call(run.url, groupPath(run), { method: 'PUT', json: { mode, from, config } })
-  const group = (await response.json()) as GroupInfoJson
+  const params = { path: groupPath(run) }
+  const { data, response } = await run.cluster.api.PUT(GROUP_ROUTE, {
+    params,
+    body: given({ mode, from, config }),
+  })
+  const group = data!
   const text =
     response.status === 201
       ? `Created ${title(run)} in ${group.mode} mode, starting at ${from ?? 'the earliest record'}.`
@@ -129,14 +128,14 @@ function checkSettings(config: object): void {
   throw new CommandError(EXIT.usage, problem.detail, { hint: `${problem.hint}${unit}` })
 }
 
-async function set(run: Run, config: object): Promise<void> {
+async function set(run: GroupRun, config: object): Promise<void> {
   checkSettings(config)
-  const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { config } })
+  const group = await change(run, { config })
   print(run, group, `Changed ${title(run)}.\n${configText(group)}`)
 }
 
-async function setPaused(run: Run, paused: boolean): Promise<void> {
-  const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { paused } })
+async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
+  const group = await change(run, { paused })
   print(
     run,
     group,
@@ -146,28 +145,33 @@ async function setPaused(run: Run, paused: boolean): Promise<void> {
   )
 }
 
-async function seek(run: Run<{ to: string; partition?: number[]; dryRun?: boolean }>): Promise<void> {
+function change(run: GroupRun, body: Schemas['GroupChange']): Promise<Schemas['GroupInfo']> {
+  return dataOf(run.cluster.api.PATCH(GROUP_ROUTE, { params: { path: groupPath(run) }, body }))
+}
+
+async function seek(run: GroupRun<{ to: string; partition?: number[]; dryRun?: boolean }>): Promise<void> {
   const { to, partition: partitions, dryRun = false } = run
-  const json = { to, partitions, dryRun }
-  const before = await callJson<GroupStatusJson>(run.url, groupPath(run))
-  const result = await callJson<SeekJson>(run.url, groupPath(run, 'seek'), { method: 'POST', json })
+  const request = { params: { path: groupPath(run) }, body: given({ to, partitions, dryRun }) }
+  const before = await getGroup(run.cluster, run)
+  const result = await dataOf(run.cluster.api.POST(`${GROUP_ROUTE}/seek`, request))
   print(run, result, seekText(result, before, dryRun))
 }
 
-async function removeMember(run: Run, member: string): Promise<void> {
-  await call(run.url, groupPath(run, 'members', member), { method: 'DELETE' })
+async function removeMember(run: GroupRun, member: string): Promise<void> {
+  const path = { ...groupPath(run), member: checkedSegment(member) }
+  await run.cluster.api.DELETE(`${GROUP_ROUTE}/members/{member}`, { params: { path } })
   print(run, { removed: member }, `Removed ${member} from ${title(run)}.`)
 }
 
-async function remove(run: Run<{ yes?: boolean }>): Promise<void> {
+async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
   if (run.yes !== true)
     throw new CommandError(
       EXIT.usage,
-      `Deleting ${title(run)} from ${await whichCluster(run.url)} permanently removes its positions.`,
+      `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its positions.`,
       {
         hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
       },
     )
-  await call(run.url, groupPath(run), { method: 'DELETE' })
+  await run.cluster.api.DELETE(GROUP_ROUTE, { params: { path: groupPath(run) } })
   print(run, { deleted: run.name }, `Deleted ${title(run)}.`)
 }

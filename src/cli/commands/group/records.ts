@@ -1,18 +1,15 @@
 // The commands that list the running, waiting and parked records of a group, and act on them.
 import { Option } from 'commander'
-import {
-  RECORD_ACTIONS,
-  type ErrorCount,
-  type RecordAction,
-  type RecordState,
-} from '../../../services/groups/port/status.ts'
-import { recordText } from '../../process/text.ts'
+import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../../services/groups/port/status.ts'
+import { groupPath } from '../../client/calls.ts'
+import { dataOf, given } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
-import { callJson } from '../../client/errors.ts'
-import { countText, durationText, outColors, table } from '../../process/output.ts'
-import { groupPath, listItems, type RecordJson } from '../../group/group-api.ts'
+import { outColors } from '../../process/output.ts'
+import { countText, durationText, recordText, table } from '../../process/text.ts'
+import { GROUP_ROUTE, print, title, type AddSubcommand, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText } from './text.ts'
-import { print, title, type AddSubcommand, type Run } from './subcommands.ts'
 
 /** People say "running", and the API says "leased". */
 const STATES = { running: 'leased', leased: 'leased', waiting: 'waiting', parked: 'parked' } as const
@@ -39,11 +36,11 @@ export function addRecordCommands(add: AddSubcommand): void {
     .addOption(state('only records in this state'))
     .addOption(error())
   add('errors', 'count the waiting and parked records by their last error', errors)
-  add('parked', 'list the parked records', (run: Run<Selection>) =>
+  add('parked', 'list the parked records', (run: GroupRun<Selection>) =>
     list({ ...run, state: 'parked' }),
   ).addOption(error())
   for (const action of Object.keys(ACTIONS) as RecordAction[]) {
-    const command = add(action, ACTIONS[action].help, (run: Run<Selection>, ids: string[]) =>
+    const command = add(action, ACTIONS[action].help, (run: GroupRun<Selection>, ids: string[]) =>
       act(run, action, ids),
     )
       .argument('[records...]', 'each as PARTITION@OFFSET, such as 0@17')
@@ -55,12 +52,12 @@ export function addRecordCommands(add: AddSubcommand): void {
 }
 
 /** Prints records as they arrive, like `synod tail`, because together they may not fit into memory. */
-async function list(run: Run<Selection>): Promise<void> {
-  const { url, json, output, error } = run
+async function list(run: GroupRun<Selection>): Promise<void> {
+  const { json, output, error } = run
   const counts: string[] = []
   for (const state of run.state === undefined ? (Object.keys(WORDS) as RecordState[]) : [STATES[run.state]]) {
     let count = 0
-    for await (const item of listItems(url, groupPath(run, 'records'), { state, ...(error && { error }) })) {
+    for await (const item of unfinished(run, state)) {
       count++
       output.line(json === true ? `{"state":"${state}",${item.slice(1)}` : itemText(item, state))
       await output.drained()
@@ -71,8 +68,18 @@ async function list(run: Run<Selection>): Promise<void> {
   if (json !== true) output.note(`The ${title(run)} has ${all}${error ? ' with this error' : ''}.`)
 }
 
+/** The records as JSON source text, so that their values stay exact. */
+async function* unfinished(run: GroupRun<Selection>, state: RecordState): AsyncGenerator<string> {
+  const load = async (page: object) => {
+    const params = { path: groupPath(run), query: { state, ...(run.error && { error: run.error }), ...page } }
+    const text = await dataOf(run.cluster.api.GET(`${GROUP_ROUTE}/records`, { params, parseAs: 'text' }))
+    return { ...(JSON.parse(text) as Schemas['UnfinishedRecordList']), text }
+  }
+  for await (const { text } of pages(load)) yield* itemSources(memberSources(text).get('items') ?? '[]')
+}
+
 function itemText(item: string, state: RecordState): string {
-  const record = JSON.parse(item) as RecordJson
+  const record = JSON.parse(item) as Schemas['UnfinishedRecord']
   const { partition, offset, trimmed, hidden, reason } = record
   const missing = trimmed ? 'trimmed' : hidden && 'you may not read it'
   const content = missing ? `${partition}@${offset} (${missing})` : recordText(item)
@@ -82,7 +89,7 @@ function itemText(item: string, state: RecordState): string {
 }
 
 function progressText(
-  { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: RecordJson,
+  { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: Schemas['UnfinishedRecord'],
   state: RecordState,
 ): string {
   const after = attempts === 0 ? '' : ` after ${countText(attempts, 'attempt')}`
@@ -97,9 +104,11 @@ function progressText(
   return `waiting, due ${inMs > 0 ? `in ${durationText(inMs)}` : 'now'}${after && `,${after}`}`
 }
 
-async function errors(run: Run): Promise<void> {
+async function errors(run: GroupRun): Promise<void> {
   const load = (state: RecordState) =>
-    callJson<{ items: ErrorCount[]; total: number }>(run.url, `${groupPath(run, 'errors')}?state=${state}`)
+    dataOf(
+      run.cluster.api.GET(`${GROUP_ROUTE}/errors`, { params: { path: groupPath(run), query: { state } } }),
+    )
   const found = { waiting: await load('waiting'), parked: await load('parked') }
   const rows = Object.entries(found).flatMap(([state, { items, total }]) => {
     const rest = items.reduce((left, { count }) => left - count, total)
@@ -120,7 +129,7 @@ async function errors(run: Run): Promise<void> {
     )
 }
 
-async function act(run: Run<Selection>, action: RecordAction, records: readonly string[]): Promise<void> {
+async function act(run: GroupRun<Selection>, action: RecordAction, records: string[]): Promise<void> {
   const { error, all = false } = run
   const hint = `To see the records: synod group records ${run.topic} ${run.name}`
   const invalid = records.find((record) => !/^\d+@\d+$/.test(record))
@@ -137,11 +146,10 @@ async function act(run: Run<Selection>, action: RecordAction, records: readonly 
       { hint },
     )
   const state = run.state === undefined ? RECORD_ACTIONS[action][0] : STATES[run.state]
-  const json = records.length > 0 ? { action, records } : { action, state, error }
-  const result = await callJson<{ changed: number }>(run.url, groupPath(run, 'records'), {
-    method: 'POST',
-    json,
-  })
+  const body = records.length > 0 ? { action, records } : given({ action, state, error })
+  const result = await dataOf(
+    run.cluster.api.POST(`${GROUP_ROUTE}/records`, { params: { path: groupPath(run) }, body }),
+  )
   const states = RECORD_ACTIONS[action].map((each) => WORDS[each]).join(' or ')
   if (result.changed === 0 && !all) {
     const why =

@@ -1,30 +1,19 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
-import { progressName, redriveCommand, unredrivenText } from '../../../services/groups/port/status.ts'
-import { CommandError, EXIT } from '../../process/errors.ts'
-import { call, callJson, NoResponseError, ProblemError } from '../../client/errors.ts'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
-import { countText } from '../../process/output.ts'
-import { retryFor } from '../../client/patience.ts'
-import { getTopic, recordCount } from '../../client/calls.ts'
-import { recordOfLine } from '../../transfer/record-line.ts'
-import { sendRecords } from '../../transfer/send-chunk.ts'
-import { groupPath, type GroupName, type GroupStatusJson } from '../../group/group-api.ts'
-import { print, title, type Run } from './subcommands.ts'
+import { progressName, redriveCommand, unredrivenText } from '../../../services/groups/port/status.ts'
+import { getGroup, getTopic, groupPath, recordCount, type GroupName } from '../../client/calls.ts'
+import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
+import { isProblemWith } from '../../client/errors.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { countText } from '../../process/text.ts'
+import { batchRecordJson, postRecords } from '../../transfer/record-line.ts'
+import { GROUP_ROUTE, print, title, type GroupRun } from './subcommands.ts'
 
 /** After an interruption, the next run waits this long for the records that were leased. */
 const LEASE_MS = 10_000
-const FETCH_QUERY = 'limit=50&wait=1s&mode=ordered'
+const FETCH_QUERY = { limit: 50, wait: '1s', mode: 'ordered' } as const
 const RETRY_SECONDS = 30
-const CONTENT_FIELDS = [
-  'key',
-  'keyBase64',
-  'value',
-  'text',
-  'base64',
-  'contentType',
-  'headersBase64',
-  'timestamp',
-]
 
 export const REDRIVE_HELP = `
 Each dead letter is appended to the topic as a new record, with its key, value and headers.
@@ -34,26 +23,19 @@ original. They can recognize it by its header synod-from, which names TOPIC/GROU
 You can interrupt and repeat the command: each dead letter is copied once. The group
 redrive.TOPIC.GROUP of the dead-letter topic remembers the progress.`
 
-interface Letter {
-  readonly partition: number
-  readonly offset: number
-  readonly source: string
-  readonly fence: number
-  readonly headers?: Readonly<Record<string, string>>
-  /** The record's JSON, so that its value stays exact. */
-  readonly line: string
-}
+/** `line` is the record's JSON, so that its value stays exact. */
+type Letter = Schemas['LeasedRecord'] & { readonly line: string }
 
-export async function redrive(run: Run<{ from?: string }>): Promise<void> {
-  const { url, topic, name } = run
-  const from = run.from ?? (await callJson<GroupStatusJson>(url, groupPath(run))).config.deadLetterTopic
+export async function redrive(run: GroupRun<{ from?: string }>): Promise<void> {
+  const { cluster, topic, name } = run
+  const from = run.from ?? (await getGroup(cluster, run)).config.deadLetterTopic
   if (from === null)
     throw new CommandError(EXIT.refused, `The ${title(run)} has no deadLetterTopic.`, {
       hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${name} --all`,
     })
   const progress = { topic: from, name: progressName(run) }
   await copyAll(run, progress).catch((error: unknown) => {
-    if (!(error instanceof ProblemError) || error.problem.code !== 'forbidden') throw error
+    if (!isProblemWith(error, 'forbidden')) throw error
     // The broker names only what one request lacks.
     const grants = `produce:${topic}, read:${from} and join:${progress.name}`
     throw new CommandError(EXIT.refused, error.message, {
@@ -62,15 +44,18 @@ export async function redrive(run: Run<{ from?: string }>): Promise<void> {
   })
 }
 
-async function copyAll(run: Run, progress: GroupName): Promise<void> {
-  const { url, topic, output } = run
+async function copyAll(run: GroupRun, progress: GroupName): Promise<void> {
+  const { topic, output } = run
   const from = progress.topic
-  const retrying = <Result>(attempt: () => Promise<Result>) => retryFor(RETRY_SECONDS, output, attempt)
-  const status = () => retrying(() => callJson<GroupStatusJson>(url, groupPath(progress)))
-  const partitionCount = (await getTopic(url, topic)).partitions.length
-  await retrying(() =>
-    call(url, groupPath(progress), { method: 'PUT', json: { config: { leaseMs: LEASE_MS } } }),
-  )
+  const partitionCount = (await getTopic(run.cluster, topic)).partitions.length
+  // Each request is safe to repeat: a lost lease expires, and the topic recognizes a letter that it has.
+  const cluster = run.cluster.with({
+    retry: { seconds: RETRY_SECONDS, note: output.note },
+    isRepeatable: true,
+  })
+  const params = { path: groupPath(progress) }
+  const status = () => getGroup(cluster, progress)
+  await cluster.api.PUT(GROUP_ROUTE, { params, body: { config: { leaseMs: LEASE_MS } } })
   // A record that fails again becomes a new dead letter. It is left for the next run, or this one would never end.
   const ends = (await status()).partitions.map(({ highWatermark }) => highWatermark ?? Infinity)
   const isDue = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>) =>
@@ -82,7 +67,7 @@ async function copyAll(run: Run, progress: GroupName): Promise<void> {
       ({ partition, nextOffset, lag }) => lag !== 0 && isDue({ partition, offset: nextOffset }),
     )
   ) {
-    const { delivery, letters, why } = await retrying(() => fetchLetters(url, progress))
+    const { delivery, letters, why } = await fetchLetters(cluster, progress)
     if (why === 'paused' || why === 'owned-by-members')
       throw new CommandError(
         EXIT.refused,
@@ -98,22 +83,22 @@ async function copyAll(run: Run, progress: GroupName): Promise<void> {
       continue
     }
     const done: string[] = []
-    const json = { delivery, done, rest: 'released', delayMs: 0 }
-    const settle = () => callJson(url, groupPath(progress, 'settle'), { method: 'POST', json })
+    const settle = ({ api }: ClusterClient) =>
+      api.POST(`${GROUP_ROUTE}/settle`, { params, body: { delivery, done, rest: 'released', delayMs: 0 } })
     try {
       // One at a time, because the topic recognizes a repetition by its rising offset.
       for (const letter of letters.filter(isDue)) {
-        redriven += await retrying(() => copyBack(run, letter, partitionCount)).catch((error: unknown) => {
+        redriven += await copyBack({ ...run, cluster }, letter, partitionCount).catch((error: unknown) => {
           throw namingLetter(error, letter, run, progress)
         })
         done.push(`${letter.partition}@${letter.offset}`)
       }
     } catch (error) {
       // The next run would otherwise wait for this lease.
-      await settle().catch(() => undefined)
+      await settle(run.cluster).catch(() => undefined)
       throw error
     }
-    await retrying(settle)
+    await settle(cluster)
   }
   print(
     run,
@@ -128,10 +113,10 @@ async function copyAll(run: Run, progress: GroupName): Promise<void> {
 function namingLetter(
   error: unknown,
   { partition, offset }: Letter,
-  { topic }: Run,
+  { topic }: GroupRun,
   progress: GroupName,
 ): unknown {
-  if (!(error instanceof ProblemError) || error.problem.code !== 'record-too-large') return error
+  if (!isProblemWith(error, 'record-too-large')) return error
   return new CommandError(
     EXIT.refused,
     `Dead letter ${partition}@${offset} is too large for ${topic}. ${error.message}`,
@@ -142,12 +127,12 @@ function namingLetter(
 }
 
 /** Where the failed records of a group go, and how many await a redrive, if the caller may know that. */
-export async function deadLetterText(run: Run, from: string): Promise<string> {
-  const count = await callJson<GroupStatusJson>(run.url, groupPath({ topic: from, name: progressName(run) }))
+export async function deadLetterText(run: GroupRun, from: string): Promise<string> {
+  const count = await getGroup(run.cluster, { topic: from, name: progressName(run) })
     .then(({ lag, unknownPartitions }) => (unknownPartitions === 0 ? lag : undefined))
     .catch(async (error: unknown) => {
-      if (!(error instanceof ProblemError) || error.problem.code !== 'group-not-found') return undefined
-      return getTopic(run.url, from).then(recordCount, () => undefined)
+      if (!isProblemWith(error, 'group-not-found')) return undefined
+      return getTopic(run.cluster, from).then(recordCount, () => undefined)
     })
   return [
     `Dead letters go to ${from}.${count === undefined ? '' : ` ${unredrivenText(count)}`}`,
@@ -156,37 +141,35 @@ export async function deadLetterText(run: Run, from: string): Promise<string> {
   ].join('\n')
 }
 
-async function fetchLetters(url: string, progress: GroupName) {
-  const response = await call(url, `${groupPath(progress, 'fetch')}?${FETCH_QUERY}`, { method: 'POST' })
-  const text = await response.text().catch((error: unknown) => {
-    throw new NoResponseError(url, error)
-  })
-  const { delivery, why } = JSON.parse(text) as { delivery?: string; why?: string }
+async function fetchLetters({ api }: ClusterClient, progress: GroupName) {
+  const params = { path: groupPath(progress), query: FETCH_QUERY }
+  const text = await dataOf(api.POST(`${GROUP_ROUTE}/fetch`, { params, parseAs: 'text' }))
+  const { delivery, why, records } = JSON.parse(text) as Schemas['Fetched']
   const lines = itemSources(memberSources(text).get('records') ?? '[]')
-  return { delivery, why, letters: lines.map((line): Letter => ({ ...(JSON.parse(line) as Letter), line })) }
+  return {
+    delivery,
+    why,
+    letters: records.map((record, index): Letter => ({ ...record, line: lines[index]! })),
+  }
 }
 
 /** Returns how many records it stored: none for the dead letter of another group, or for one that is stored already. */
-async function copyBack({ url, topic, name }: Run, letter: Letter, partitionCount: number): Promise<number> {
+async function copyBack(
+  { cluster, topic, name }: GroupRun,
+  letter: Letter,
+  partitionCount: number,
+): Promise<number> {
   const { 'synod-attempts': _attempts, 'synod-reason': _reason, ...headers } = letter.headers ?? {}
   const [, origin, partition] = /^(.+)\/(\d+)@\d+$/.exec(headers['synod-from'] ?? '') ?? []
   if (origin !== `${topic}/${name}`) return 0
-  const members = [...memberSources(letter.line)]
-    .filter(([field]) => CONTENT_FIELDS.includes(field))
-    .map(([field, source]) => `"${field}":${source}`)
+  const members = memberSources(letter.line).set('headers', JSON.stringify(headers))
   // A repetition must reach the same partition, also after the topic has got more.
-  members.push(`"headers":${JSON.stringify(headers)}`, `"partition":${Number(partition) % partitionCount}`)
-  const placement = { partitionCount, partitioner: 'crc32', isRepartitioned: false, keylessCount: 0 } as const
-  const record = recordOfLine(`{${members.join(',')}}`, letter.offset, placement)
-  const [receipt] = await sendRecords(
-    [record],
-    { url, topic },
-    {
-      'producer-id': letter.source,
-      'producer-epoch': String(letter.fence),
-      'producer-seq': String(letter.offset),
-      'producer-gaps': 'true',
-    },
-  )
+  const record = batchRecordJson(members, Number(partition) % partitionCount)
+  const [receipt] = await postRecords(cluster, topic, [record], {
+    'producer-id': letter.source,
+    'producer-epoch': String(letter.fence),
+    'producer-seq': String(letter.offset),
+    'producer-gaps': 'true',
+  })
   return receipt!.duplicate ? 0 : 1
 }

@@ -1,25 +1,23 @@
-import { alsoSkipped, GROUP_STATE_NAMES, GROUP_STATES } from '../../../services/groups/port/status.ts'
-import { countText, durationText, outColors, printable, settingsText, table } from '../../process/output.ts'
-import type {
-  GroupInfoJson,
-  GroupName,
-  GroupStatusJson,
-  GroupSummaryJson,
-  SeekJson,
-} from '../../group/group-api.ts'
+import type { Schemas } from '../../../../clients/typescript/src/api.ts'
+import { alsoSkipped, GROUP_STATE_NAMES } from '../../../services/groups/port/status.ts'
+import { groupStateText } from '../../client/calls.ts'
+import { outColors } from '../../process/output.ts'
+import { countText, durationText, printable, settingsText, table } from '../../process/text.ts'
+
+type GroupStatus = Schemas['GroupStatus']
 
 const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
 
 /** Sorts by state here, because a group could move between the pages of a list that the broker sorts so. */
-export function listText(groups: readonly GroupSummaryJson[]): string {
-  const rank = ({ verdict }: GroupSummaryJson) => GROUP_STATE_NAMES.indexOf(verdict.state)
+export function listText(groups: readonly Schemas['GroupSummary'][]): string {
+  const rank = ({ verdict }: Schemas['GroupSummary']) => GROUP_STATE_NAMES.indexOf(verdict.state)
   const rows = groups
     .toSorted((a, b) => rank(a) - rank(b))
     .map((group) => [
       group.topic,
       group.name,
       group.mode,
-      stateText(group).toLowerCase(),
+      groupStateText(group.verdict).toLowerCase(),
       group.mode === 'queue' ? '-' : numberText(group.members),
       group.unknownPartitions > 0 ? '?' : numberText(group.lag),
       group.lagMs === 0 ? '-' : durationText(group.lagMs),
@@ -44,12 +42,7 @@ export function listText(groups: readonly GroupSummaryJson[]): string {
   )
 }
 
-/** A newer broker may name a state that this version does not know. */
-export function stateText({ verdict: { state } }: Pick<GroupSummaryJson, 'verdict'>): string {
-  return GROUP_STATES[state]?.title ?? state
-}
-
-export function statusText(group: GroupStatusJson, deadLetters = ''): string {
+export function statusText(group: GroupStatus, deadLetters = ''): string {
   const members = group.members.map(({ member, partitions, leased, heardMs }) => [
     member,
     partitions.length === 0 ? 'none (standby)' : partitions.join(','),
@@ -67,21 +60,17 @@ export function statusText(group: GroupStatusJson, deadLetters = ''): string {
 }
 
 /** `order` applies only to queues. */
-export function configText({ mode, config }: GroupInfoJson): string {
+export function configText({ mode, config }: Pick<GroupStatus, 'mode' | 'config'>): string {
   const { order: _, ...others } = config
   return settingsText(mode === 'queue' ? config : others)
 }
 
-export function pausedText({ topic, name }: GroupName): string {
-  return `The group is paused. To continue: synod group resume ${topic} ${name}`
-}
-
-function lagText({ lag, lagMs, partitions }: GroupStatusJson): string {
+function lagText({ lag, lagMs, partitions }: GroupStatus): string {
   if (partitions.some((each) => each.lag === undefined)) return 'lag unknown: some partitions do not respond'
   return lag === 0 ? 'no lag' : `${countText(lag, 'record')} and ${durationText(lagMs)} behind`
 }
 
-function partitionTable({ mode, partitions }: GroupStatusJson): string {
+function partitionTable({ mode, partitions }: GroupStatus): string {
   const rows = partitions.map((each) => {
     const handover =
       each.releaseInMs === undefined ? '' : ` (hands over within ${durationText(each.releaseInMs)})`
@@ -96,9 +85,9 @@ function partitionTable({ mode, partitions }: GroupStatusJson): string {
 }
 
 /** The verdict, the records behind it, and the commands that help. */
-function* stateLines(group: GroupStatusJson): Generator<string> {
+function* stateLines(group: GroupStatus): Generator<string> {
   const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
-  yield `${COLORS[verdict.level](outColors.bold(`${stateText(group)}.`))} ${verdict.message}`
+  yield `${COLORS[verdict.level](outColors.bold(`${groupStateText(group.verdict)}.`))} ${verdict.message}`
   if (longestRunning !== undefined) {
     const { record, runningMs, holder } = longestRunning
     yield `Running longest: record ${record}, for ${durationText(runningMs)}${holder === undefined ? '' : ` at ${holder}`}.`
@@ -119,8 +108,8 @@ export function reasonText(reason: string): string {
 }
 
 export function seekText(
-  { positions, withinMs }: SeekJson,
-  { partitions }: GroupStatusJson,
+  { positions, withinMs }: Schemas['GroupSeekResult'],
+  { partitions }: GroupStatus,
   isDryRun: boolean,
 ): string {
   const rows = positions.map((move) => {

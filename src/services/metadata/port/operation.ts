@@ -117,9 +117,6 @@ export interface Recovery {
   readonly operation: string | undefined
 }
 
-export type RecoveryJson = ReturnType<typeof recoveryJson>
-export type RecoveredCopyJson = ReturnType<typeof copyJson>
-
 /** The form that both the API and `synod unsafe-recover` show. */
 export function recoveryJson({ lost, metadata, partitions, healthyCount, operation }: Recovery) {
   return {

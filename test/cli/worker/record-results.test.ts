@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Answers, exitResult } from '../../../src/cli/worker/command-outcome.ts'
+import { Answers, exitResult } from '../../../src/cli/worker/record-results.ts'
 
 const ENDING = { code: 1, signal: null, stderr: '', isCut: false, isOutputLost: false }
 

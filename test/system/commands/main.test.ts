@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
-import { EXIT, EXIT_CODES_TEXT } from '../../src/cli/process/errors.ts'
-import { MAIN } from '../support/dev-cluster.ts'
+import { EXIT, EXIT_CODES_TEXT } from '../../../src/cli/process/errors.ts'
+import { MAIN } from '../../support/dev-cluster.ts'
 
 function synod(...args: string[]): { code: number | null; out: string; err: string } {
   const result = spawnSync(process.execPath, [MAIN, ...args], {

@@ -1,0 +1,128 @@
+import { createApi } from '../../../clients/typescript/src/api.ts'
+import {
+  createSynodClient,
+  NoResponse,
+  SynodProblem,
+  type RecordLine,
+  type SendOptions,
+  type StreamOptions,
+  type SynodClient,
+} from '../../../clients/typescript/src/client.ts'
+import { CommandError } from '../process/errors.ts'
+import type { ClientCredentials } from './credentials.ts'
+import { explainFailure, UnreachableError } from './errors.ts'
+import { Patience, type RetryPolicy } from './patience.ts'
+
+export interface CallSettings extends Pick<SendOptions, 'tryMs' | 'signal' | 'isRepeatable'> {
+  /** Without it, a call tries each broker once. */
+  readonly retry?: RetryPolicy
+}
+
+/** How long a broker may take to respond. With another one to turn to, the wait is shorter. */
+const TRY_MS = { alone: 60_000, withOthers: 15_000 }
+const NO_RETRY: RetryPolicy = { seconds: 0, note: () => {} }
+
+/**
+ * The client library, set up for commands. The library fails over, and decides which requests are safe to repeat. This class adds
+ * when to give up. Its calls reject with a CommandError, or with the reason of `signal`.
+ */
+export class ClusterClient {
+  readonly urls: readonly string[]
+  readonly credentials: ClientCredentials
+  /** Every operation of the API, typed: `await dataOf(cluster.api.GET('/v1/brokers'))`. */
+  readonly api: ReturnType<typeof createApi>
+  #settings: CallSettings = {}
+  /** Created on first use, so that `doctor` can report invalid credentials. Copies share it, and with it the current broker. */
+  #shared: { client?: SynodClient } = {}
+
+  constructor(urls: readonly string[], credentials: ClientCredentials) {
+    this.urls = [...new Set(urls.map((url) => url.replace(/\/+$/, '')))]
+    this.credentials = credentials
+    this.api = createApi(this.urls[0]!, { fetch: (request) => this.#send(request) })
+  }
+
+  /** The broker that gets the next request. After a call, this is the one that responded. */
+  get url(): string {
+    return this.#shared.client?.url ?? this.urls[0]!
+  }
+
+  with(settings: CallSettings): ClusterClient {
+    const copy = this.at(this.urls)
+    copy.#settings = { ...this.#settings, ...settings }
+    copy.#shared = this.#shared
+    return copy
+  }
+
+  /** The same credentials and settings at other brokers. */
+  at(urls: readonly string[]): ClusterClient {
+    const copy = new ClusterClient(urls, this.credentials)
+    copy.#settings = this.#settings
+    return copy
+  }
+
+  /** One stream of records. It ends quietly when `signal` aborts. */
+  async *stream(topic: string, options: StreamOptions): AsyncGenerator<readonly RecordLine[]> {
+    const { callOptions, explain } = this.#beginCall()
+    try {
+      yield* this.#client.streamLines(topic, { ...options, ...callOptions })
+    } catch (error) {
+      throw explain(error)
+    }
+  }
+
+  get #client(): SynodClient {
+    const { key, tls } = this.credentials
+    // Patience reports the failures.
+    return (this.#shared.client ??= createSynodClient(this.urls, { key, tls: tls(), onWarning: () => {} }))
+  }
+
+  async #send(request: Request): Promise<Response> {
+    const { callOptions, explain } = this.#beginCall()
+    try {
+      const response = await this.#client.send(request, callOptions)
+      if (response.status === 204 || response.headers.get('content-type')?.includes('json') === true)
+        return response
+      throw new NoResponse('Not a broker.', { url: this.url, cause: new Error('the response is not JSON') })
+    } catch (error) {
+      const failure = explain(error)
+      const isSingleChange = request.method !== 'GET' && this.#settings.retry === undefined
+      if (!isSingleChange || !(failure instanceof UnreachableError) || !failure.mayHaveArrived) throw failure
+      throw new CommandError(failure.exitCode, failure.message, {
+        hint: 'The request was not repeated, because the broker may have executed it. Check that before you run the command again.',
+        cause: failure,
+      })
+    }
+  }
+
+  #beginCall(): { readonly callOptions: SendOptions; readonly explain: (error: unknown) => unknown } {
+    const { retry = NO_RETRY, ...settings } = this.#settings
+    const brokerCount = this.urls.length
+    const patience = new Patience(retry)
+    const recent: (SynodProblem | NoResponse)[] = []
+    const shouldRetry: SendOptions['shouldRetry'] = (error, pauseMs) => {
+      const isLimited = error instanceof SynodProblem && error.code === 'rate-limited'
+      const isFailover = recent.push(error) < brokerCount && !isLimited
+      if (recent.length > brokerCount) recent.shift()
+      return isFailover || patience.allows(explainFailure(error, recent), pauseMs)
+    }
+    const tryMs = brokerCount === 1 ? TRY_MS.alone : TRY_MS.withOthers
+    return {
+      callOptions: { tryMs, ...settings, timeoutMs: Infinity, shouldRetry },
+      explain: (error) => explainFailure(error, recent),
+    }
+  }
+}
+
+/** The body of a response. A call that fails rejects, so there is one. */
+export async function dataOf<Data>(call: Promise<{ data?: Data }>): Promise<Data> {
+  return (await call).data as Data
+}
+
+/** Drops the undefined members, which the types of the API do not allow. */
+export function given<Fields extends object>(fields: Fields): Given<Fields> {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([, value]) => value !== undefined),
+  ) as Given<Fields>
+}
+
+type Given<Fields> = { [Name in keyof Fields]: Exclude<Fields[Name], undefined> }

@@ -1,0 +1,122 @@
+import { Command, CommanderError } from 'commander'
+import { VERSION } from '../../base/version.ts'
+import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from '../process/errors.ts'
+import { errorColors, type Output } from '../process/output.ts'
+
+type AddCommand = (program: Command, output: Output) => void
+
+const light = () => import('./light.ts')
+
+/** Commands are loaded on demand to keep the start fast. */
+const COMMANDS: Readonly<
+  Record<string, { readonly summary: string; readonly load: () => Promise<AddCommand> }>
+> = {
+  dev: {
+    summary: 'run a whole cluster on this machine',
+    load: async () => (await import('./dev.ts')).addDev,
+  },
+  serve: {
+    summary: 'run one broker in this process',
+    load: async () => (await import('./serve.ts')).addServe,
+  },
+  topic: {
+    summary: 'list, create, show, change, trim, export, import and delete topics',
+    load: async () => (await light()).addTopic,
+  },
+  group: { summary: 'inspect and manage consumer groups', load: async () => (await light()).addGroup },
+  partition: {
+    summary: 'move the replicas or the leadership of a partition',
+    load: async () => (await light()).addPartition,
+  },
+  broker: { summary: 'list, drain and remove brokers', load: async () => (await light()).addBroker },
+  operation: {
+    summary: 'list, wait for and cancel long-running operations',
+    load: async () => (await light()).addOperation,
+  },
+  key: { summary: 'create, list, change and revoke keys', load: async () => (await light()).addKey },
+  token: { summary: 'create short-lived tokens', load: async () => (await light()).addToken },
+  issuer: {
+    summary: 'accept JWTs or client certificates',
+    load: async () => (await import('./access/issuer.ts')).addIssuer,
+  },
+  whoami: {
+    summary: 'show your credentials and their grants',
+    load: async () => (await light()).addWhoami,
+  },
+  doctor: {
+    summary: 'check this machine, the settings and the cluster',
+    load: async () => (await import('./doctor.ts')).addDoctor,
+  },
+  config: {
+    summary: 'show the settings of a broker',
+    load: async () => (await import('./config.ts')).addConfig,
+  },
+  tls: { summary: 'create and inspect certificates', load: async () => (await import('./tls.ts')).addTls },
+  'unsafe-recover': {
+    summary: 'recover from one broker after the others are lost',
+    load: async () => (await import('./unsafe-recover.ts')).addUnsafeRecover,
+  },
+  produce: {
+    summary: 'store each input line as a record',
+    load: async () => (await light()).addProduce,
+  },
+  tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
+  work: {
+    summary: 'run a command for each record of a consumer group',
+    load: async () => (await import('./work.ts')).addWork,
+  },
+  cluster: {
+    summary: 'show the brokers and the controller',
+    load: async () => (await light()).addCluster,
+  },
+  kubernetes: {
+    summary: 'the steps that the Helm chart runs in its pods',
+    load: async () => (await import('./kubernetes.ts')).addKubernetes,
+  },
+  completion: {
+    summary: 'print a shell completion script',
+    load: async () => (await light()).addCompletion,
+  },
+}
+
+const VARIABLES_TEXT = `Variables:
+  SYNOD_URL       any brokers of the cluster, separated by commas
+  SYNOD_KEY       a key or a token
+  SYNOD_KEY_FILE  a file that holds one instead
+  SYNOD_CA_FILE   the certificate of a private CA (PEM)`
+
+/** The program for these arguments. Only the command that they name is loaded, except for `completion`, which needs all. */
+export async function buildProgram(args: readonly string[], output: Output): Promise<Command> {
+  const asked = args[0] === 'help' ? args[1] : args[0]
+  const program = new Command('synod')
+    .description('A replicated, durable message log.')
+    .version(VERSION, '--version', 'print the version')
+    .helpOption('-h, --help', 'print help')
+    .addHelpText('after', `\n${VARIABLES_TEXT}\n\n${EXIT_CODES_TEXT}`)
+    .configureOutput({
+      writeOut: (text) => output.line(text.replace(/\n$/, '')),
+      writeErr: (text) => output.note(text.replace(/\n$/, '')),
+    })
+    .showSuggestionAfterError()
+    .exitOverride()
+  for (const [name, { summary, load }] of Object.entries(COMMANDS)) {
+    if (name === asked || asked === 'completion') (await load())(program, output)
+    else program.command(name).description(summary)
+  }
+  return program
+}
+
+/** Runs the command, and prints its error and the hint if it fails. Returns the exit code. */
+export async function runProgram(args: readonly string[], output: Output): Promise<number> {
+  try {
+    await (await buildProgram(args, output)).parseAsync(args, { from: 'user' })
+    return EXIT.ok
+  } catch (error) {
+    // Commander has already printed its message or the help.
+    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
+    output.note(`${errorColors.red('synod:')} ${messageOf(error)}`)
+    if (!(error instanceof CommandError)) return EXIT.internal
+    if (error.hint !== undefined) output.note(error.hint)
+    return error.exitCode
+  }
+}
