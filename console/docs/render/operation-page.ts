@@ -192,5 +192,5 @@ function snippetTabs(snippets: readonly Snippet[]): Html {
     (name, index) => html`${index > 0 && ', '}<a href="/docs/${name}">${LANGUAGES[name]}</a>`,
   )
   return html`<div class="snippets" role="group" aria-label="Example call">${tabs}</div>
-    ${snippets.length > 1 && html`<p class="needs">To install a client and give it a key: ${clients}.</p>`}`
+    ${snippets.length > 1 && html`<p class="muted">To install a client and give it a key: ${clients}.</p>`}`
 }

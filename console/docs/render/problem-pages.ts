@@ -85,7 +85,11 @@ export function problemIndex(): Page {
 }
 
 export function problemTable(codes: readonly ErrorCode[]): Html {
-  const rows = codes.map((code) => [HTTP_STATUS[code], problemLink(code), ERRORS[code].title])
+  const rows = SORTED_CODES.filter((code) => codes.includes(code)).map((code) => [
+    HTTP_STATUS[code],
+    problemLink(code),
+    ERRORS[code].title,
+  ])
   return html`<div class="problems">${table(['Status', 'Code', 'Meaning'], rows)}</div>`
 }
 

@@ -13,7 +13,7 @@ const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
 const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
 
 /** A session, frame by frame; test/api/conformance/examples.test.ts sends them. */
-export const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
+const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   subscribe: {
     type: 'subscribe',
     id: '1',

@@ -99,6 +99,17 @@ describe('documentation pages', () => {
     for (const path of addresses) assert.equal((await fetch(url + path)).status, 200, path)
   })
 
+  test('show calls with a key once the cluster asks for one, except where none is needed', async (t) => {
+    const { api } = await openGateway(t)
+    const sendsKey = async (id: string) => (await api.get(`/docs/api/${id}`)).text.includes('$SYNOD_KEY')
+    assert.equal(await sendsKey('getTopic'), false)
+    await api
+      .post('/v1/keys')
+      .send({ name: 'ada', grants: ['admin'] })
+      .expect(201)
+    assert.deepEqual([await sendsKey('getTopic'), await sendsKey('getOpenapiJson')], [true, false])
+  })
+
   test('escape the address, which a caller chooses', async (t) => {
     const { url } = await openGateway(t)
     const host = `"><b>$&{served}\\`

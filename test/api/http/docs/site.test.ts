@@ -62,6 +62,11 @@ test('the documentation', async (t) => {
     }
   })
 
+  await t.test('shows the programs of examples/ that a page only links to', () => {
+    const worker = readFileSync('examples/python/worker.py', 'utf8').trimEnd()
+    assert.ok(textOf(pages.get('/docs/python') ?? '').includes(worker))
+  })
+
   await t.test('names source files instead of linking to them', () => {
     assert.match(
       pages.get('/docs/protocol') ?? '',
