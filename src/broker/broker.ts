@@ -16,7 +16,7 @@ import {
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
 import { connectionsWithin, openFilesMax, connectionsInMemory } from './open-files.ts'
 import { findWorkingCluster, openBrokerStore } from './open-store.ts'
-import { BrokerSecrets, type SecretChange } from './secrets/broker-secrets.ts'
+import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/http/follow/reader-scheduler.ts'
 import { Gateway } from '../api/http/gateway.ts'

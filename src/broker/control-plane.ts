@@ -11,7 +11,7 @@ import type { Node } from '../replication/node.ts'
 import type { Audit } from '../services/access/audit/events.ts'
 import type { Metadata } from '../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from './config/config.ts'
-import type { PeerAddresses } from './membership/peer-addresses.ts'
+import type { PeerAddresses } from './membership/membership.ts'
 
 interface ControlPlaneOptions {
   readonly node: Node<Metadata>

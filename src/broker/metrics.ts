@@ -10,7 +10,7 @@ import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import { takeCensus, type PartitionCensus } from './monitors/health-monitor.ts'
 import type { Composition } from './composition.ts'
 import type { Node } from '../replication/node.ts'
-import { fingerprintOf, type BrokerSecrets } from './secrets/broker-secrets.ts'
+import { fingerprintOf, type BrokerSecrets } from './secrets.ts'
 
 export function describeMetrics(
   metrics: Metrics,

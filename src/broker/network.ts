@@ -6,10 +6,9 @@ import { HttpTransport } from '../replication/transport/http-transport.ts'
 import { TcpSockets, type DialTls } from '../replication/transport/tcp-sockets.ts'
 import { SYSTEM_CLOCK } from '../base/time/clock.ts'
 import { invariant } from '../base/invariant.ts'
-import type { MembershipOptions } from './membership/membership.ts'
+import { type MembershipOptions, ownAddress } from './membership/membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
-import { ownAddress } from './membership/peer-addresses.ts'
-import type { BrokerSecrets } from './secrets/broker-secrets.ts'
+import type { BrokerSecrets } from './secrets.ts'
 
 const HELLO_TIMEOUT_MS = 1_000
 

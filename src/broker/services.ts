@@ -27,6 +27,9 @@ type AllOf<Union> = (Union extends unknown ? (one: Union) => void : never) exten
   ? All
   : never
 
+/** Everything that the services need from the broker. */
+type Given = AllOf<NonNullable<Parameters<AnyService>[1]>>
+
 /** Everything that the services provide to each other. */
 export type Provided = { readonly metadataGroup: MetadataGroup } & AllOf<Started['provides']>
 
@@ -43,12 +46,7 @@ export class ServiceSet {
   readonly #starts: readonly ((uses: Provided) => RunningService)[]
 
   /** Lets each service register its kinds of groups, which the recovery of the store needs. */
-  constructor(
-    node: Node<Metadata>,
-    given: AllOf<Parameters<AnyService>[1] & {}>,
-    early: EarlyPorts,
-    starting: () => SynodError,
-  ) {
+  constructor(node: Node<Metadata>, given: Given, early: EarlyPorts, starting: () => SynodError) {
     this.#starts = SERVICES.map((service) => service(node, given))
     const refuse = () => {
       throw starting()

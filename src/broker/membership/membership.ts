@@ -9,12 +9,14 @@ import type { StoredGroup } from '../../replication/hosting/group-kind.ts'
 import { emptyGroup, loadGroup } from '../../replication/hosting/stored-group.ts'
 import { initialState, type StateRecord } from '../../consensus/paxos/state.ts'
 import type { LogStore, RecoveredGroup } from '../../replication/storage/log-store.ts'
-import type {
-  ClusterBootstrap as BootstrapRequest,
-  Hello,
-  PeerAddress,
+import {
+  type ClusterBootstrap as BootstrapRequest,
+  type Hello,
+  type PeerAddress,
+  isSameAddress,
+  type PeerPlace,
 } from '../../replication/transport/transport.ts'
-import { PeerAddresses } from './peer-addresses.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 
 export interface MembershipOptions {
   readonly config: BrokerConfig
@@ -156,5 +158,47 @@ export class Membership {
     if (this.#first === undefined)
       throw new Error('The store names a cluster but has no controller group: it is incomplete.')
     return this.#first
+  }
+}
+
+/** This broker's address for peers: its entry in the seeds, or else its listen address. */
+export function ownAddress(config: BrokerConfig, internalPort: number): PeerAddress {
+  const seed = config.seeds.find((each) => each.id === config.brokerId)
+  return { host: seed?.host ?? config.internal.host, port: seed?.port ?? internalPort }
+}
+
+/**
+ * Resolves the addresses of peers. A peer's own announcement comes first, because recording a new address in the
+ * metadata takes a majority that may need that peer. The metadata comes second, and the seeds are the fallback.
+ */
+export class PeerAddresses {
+  readonly #self: BrokerId
+  readonly #seeds: ReadonlyMap<BrokerId, PeerAddress>
+  readonly #announced = new Map<BrokerId, PeerAddress>()
+
+  constructor(self: BrokerId, seeds: ReadonlyMap<BrokerId, PeerAddress>) {
+    this.#self = self
+    this.#seeds = seeds
+  }
+
+  /** Returns whether the address is new. */
+  announce(peer: BrokerId, address: PeerAddress): boolean {
+    const known = this.#announced.get(peer)
+    this.#announced.set(peer, address)
+    return known === undefined || !isSameAddress(known, address)
+  }
+
+  /** `voters` are those of the metadata group. Seeds vote before they are registered. */
+  peers(metadata: Metadata, voters: readonly Replica[]): ReadonlyMap<BrokerId, PeerPlace> {
+    const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
+    for (const { id, internalHost: host, internalPort: port } of metadata.brokers())
+      peers.set(id, { host, port, otherwise: this.#seeds.get(id) })
+    for (const [id, address] of this.#announced) {
+      if (peers.has(id) || voters.some(({ broker }) => broker === id))
+        peers.set(id, { ...address, otherwise: this.#seeds.get(id) ?? peers.get(id) })
+    }
+    for (const { id } of metadata.removedBrokers()) peers.delete(id)
+    peers.delete(this.#self)
+    return peers
   }
 }

@@ -11,7 +11,7 @@ import type { ControllerCalls } from '../../services/metadata/controller-calls.t
 import type { BrokerConfig } from '../config/config.ts'
 import type { Node } from '../../replication/node.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
-import { ownAddress } from './peer-addresses.ts'
+import { ownAddress } from './membership.ts'
 
 interface RegistrationOptions extends Node<Metadata> {
   readonly config: BrokerConfig

@@ -11,7 +11,7 @@ import type { Node } from '../../replication/node.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { isCallFailure } from '../../replication/routing/call-table.ts'
-import { fingerprintOf } from '../secrets/broker-secrets.ts'
+import { fingerprintOf } from '../secrets.ts'
 
 /** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */
 const PATIENCE_MS = 4_500

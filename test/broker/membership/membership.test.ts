@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ownAddress } from '../../../src/broker/membership/peer-addresses.ts'
+import { ownAddress } from '../../../src/broker/membership/membership.ts'
 import { loadConfig } from '../../../src/broker/config/config.ts'
 import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts'

@@ -120,3 +120,27 @@ test("a forwarded append does not use the transport's abort signal, which is cos
     cluster.broker(leader).transport.handlers.onRequest(brokerId(follower), request, running),
   )
 })
+
+test('asking all brokers leaves out those that are down or reject the call, but hides no bug', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 4 })
+  const define = (id: number, run: () => number) =>
+    cluster
+      .broker(id)
+      .node.router.calls.define({
+        name: 'id',
+        request: json(),
+        reply: json(),
+        effect: () => 'read-only',
+        run,
+      })
+  // Broker 3 does not know the call.
+  for (const id of [2, 4]) define(id, () => id)
+  const own = t.mock.fn(() => 1)
+  const call = define(1, own)
+  await cluster.kill(4)
+  const { calls } = cluster.broker(1).node.router
+  const ask = () => cluster.finish(calls.askAll(cluster.ids.map(brokerId), call, null, { timeoutMs: 500 }))
+  assert.deepEqual([...(await ask()).values()], [1, 2])
+  own.mock.mockImplementation(() => assert.fail('A broken invariant.'))
+  await assert.rejects(ask(), /broken invariant/)
+})

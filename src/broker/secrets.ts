@@ -1,16 +1,22 @@
 import { createHash } from 'node:crypto'
 import { EventEmitter } from 'node:events'
-import type { BrokerConfig } from '../config/config.ts'
-import { internalNetwork, type InternalNetwork } from '../config/network-rules.ts'
-import { readSecrets } from '../config/values.ts'
-import { loadCertificates, type Certificates, type TlsFiles } from '../../base/listener/certificates.ts'
-import type { Port } from '../../base/listener/tls-options.ts'
-import type { LogFacts, Logger } from '../../base/observability/logger.ts'
-import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
-import { Ticker } from '../../base/time/ticker.ts'
-import { fixedSecrets, type ClusterSecrets } from '../../base/cluster-secrets.ts'
-import { PortTls } from './port-tls.ts'
-import { WatchedFiles, type WatchedFilesOptions } from './watched-files.ts'
+import { readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import type { BrokerConfig } from './config/config.ts'
+import { internalNetwork, type InternalNetwork } from './config/network-rules.ts'
+import { readSecrets } from './config/values.ts'
+import {
+  loadCertificates,
+  type Certificates,
+  type TlsFiles,
+  EXPIRY_WARNING_MS,
+} from '../base/listener/certificates.ts'
+import type { Port } from '../base/listener/tls-options.ts'
+import type { LogFacts, Logger } from '../base/observability/logger.ts'
+import { SYSTEM_CLOCK } from '../base/time/clock.ts'
+import { Ticker } from '../base/time/ticker.ts'
+import { fixedSecrets, type ClusterSecrets } from '../base/cluster-secrets.ts'
+import type { HandshakeOutcome, ListenerTls } from '../base/listener/tls-front.ts'
 
 const RELOAD_MS = 10_000
 
@@ -149,4 +155,110 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
 /** Identifies a secret without revealing it. */
 export function fingerprintOf(secret: Buffer): string {
   return createHash('sha256').update('synod/fingerprint').update(secret).digest('hex').slice(0, 8)
+}
+
+const WARNING_INTERVAL_MS = 86_400_000
+
+/** The TLS state of one port: its current certificates, and the count of its handshakes. */
+class PortTls implements ListenerTls {
+  readonly port: Port
+  readonly allowsPlaintext: boolean
+  readonly secrets: ClusterSecrets | undefined
+  readonly handshakes: Record<HandshakeOutcome, number> = {
+    completed: 0,
+    failed: 0,
+    dropped: 0,
+    plaintext: 0,
+  }
+  readonly #files: WatchedFiles<Certificates> | undefined
+  #warned: { readonly about: Certificates; readonly atMs: number } | undefined
+
+  constructor(
+    port: Port,
+    files: WatchedFiles<Certificates> | undefined,
+    allowsPlaintext: boolean,
+    secrets?: ClusterSecrets,
+  ) {
+    this.port = port
+    this.#files = files
+    this.allowsPlaintext = allowsPlaintext
+    this.secrets = secrets
+  }
+
+  certificates(): Certificates | undefined {
+    return this.#files?.current
+  }
+
+  onHandshake(outcome: HandshakeOutcome): void {
+    this.handshakes[outcome]++
+  }
+
+  /** Call it periodically. It logs once a day, and again after the certificates have changed. */
+  warnOfExpiry(logger: Logger, nowMs: number): void {
+    const certificates = this.certificates()
+    if (certificates === undefined) return
+    const leftMs = certificates.expiresAtMs - nowMs
+    if (leftMs > EXPIRY_WARNING_MS) return
+    if (this.#warned?.about === certificates && nowMs - this.#warned.atMs < WARNING_INTERVAL_MS) return
+    this.#warned = { about: certificates, atMs: nowMs }
+    const setting = `${this.port}.tls.certFile`
+    const facts = { setting, expiresAt: new Date(certificates.expiresAtMs).toISOString() }
+    if (leftMs > 0) logger.warn(facts, 'A certificate expires soon. Replace its files; no restart is needed.')
+    else logger.error(facts, 'A certificate has expired, so new connections fail. Replace its files.')
+  }
+}
+
+interface WatchedFilesOptions<T> {
+  readonly files: readonly string[]
+  /** Reads the files. Throws if they cannot be used. */
+  load(): T
+  onChange(value: T): void
+  /** Called once for each unusable state of the files. The previous value stays in use. */
+  onError(error: Error): void
+}
+
+/**
+ * A value that follows the files it was loaded from. It compares their contents, because `fs.watch` and modification
+ * times miss the symbolic links that Kubernetes swaps.
+ */
+class WatchedFiles<T> {
+  readonly #options: WatchedFilesOptions<T>
+  #contents: string
+  #current: T
+
+  /** Throws if the first load fails. */
+  constructor(options: WatchedFilesOptions<T>) {
+    this.#options = options
+    this.#contents = options.files.map(contentsNow).join('\0')
+    this.#current = options.load()
+  }
+
+  get current(): T {
+    return this.#current
+  }
+
+  /** Call it periodically. It blocks the event loop only after a change. */
+  async check(): Promise<void> {
+    const each = this.#options.files.map((file) => readFile(file, 'latin1').catch(() => UNREADABLE))
+    const contents = (await Promise.all(each)).join('\0')
+    if (contents === this.#contents) return
+    this.#contents = contents
+    try {
+      this.#current = this.#options.load()
+    } catch (error) {
+      return this.#options.onError(error as Error)
+    }
+    this.#options.onChange(this.#current)
+  }
+}
+
+/** `load` reports why a file is unreadable. */
+const UNREADABLE = '(unreadable)'
+
+function contentsNow(file: string): string {
+  try {
+    return readFileSync(file, 'latin1')
+  } catch {
+    return UNREADABLE
+  }
 }
