@@ -10,7 +10,7 @@ import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import { takeCensus, type PartitionCensus } from './monitors/health-monitor.ts'
 import type { Composition } from './composition.ts'
 import type { Node } from '../replication/node.ts'
-import { fingerprintOf, type BrokerSecrets } from './secrets.ts'
+import { secretFingerprint, type BrokerSecrets } from './secrets.ts'
 
 export function describeMetrics(
   metrics: Metrics,
@@ -181,7 +181,7 @@ export function describeSecretMetrics({ labelled }: Metrics, secrets: BrokerSecr
     'Position of each cluster secret in its file. The broker signs with number 1.',
     ['fingerprint'],
     async () => {
-      const distinct = new Set(secrets.cluster.all().map(fingerprintOf))
+      const distinct = new Set(secrets.cluster.all().map(secretFingerprint))
       return [...distinct].map((fingerprint, index) => [[fingerprint], index + 1])
     },
   )

@@ -122,7 +122,7 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
         readSecrets({ clusterSecretFile: file }, (problem) => {
           throw new Error(problem)
         }),
-      describe: (secrets) => ({ fingerprints: secrets.map(fingerprintOf) }),
+      describe: (secrets) => ({ fingerprints: secrets.map(secretFingerprint) }),
     })
     return { all: () => watched.current }
   }
@@ -153,7 +153,7 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
 }
 
 /** Identifies a secret without revealing it. */
-export function fingerprintOf(secret: Buffer): string {
+export function secretFingerprint(secret: Buffer): string {
   return createHash('sha256').update('synod/fingerprint').update(secret).digest('hex').slice(0, 8)
 }
 

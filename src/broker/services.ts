@@ -51,7 +51,7 @@ export class ServiceSet {
     const refuse = () => {
       throw starting()
     }
-    // The prototype replaces the missing ports. The compiler checks that the services have all others.
+    // The prototype refuses each port until it exists. The cast lets the compiler check that the services have them all.
     const missing = Object.create(new Proxy({}, { get: refuse })) as AllOf<Started['ports']>
     this.ports = Object.assign(missing, early)
   }

@@ -110,19 +110,8 @@ export function buildNode<Meta extends Placements>(
   const time = new ClusterTime({ ...environment, nowMs: () => clock.nowMs() })
   const wallMs = () => time.nowMs()
   const conditions = new Conditions(logger, () => clock.nowMs())
-  const shared = {
-    store,
-    transport,
-    clock,
-    bootId,
-    logger,
-    stages,
-    metadata,
-    registry,
-    time,
-    conditions,
-    fatal,
-  }
+  const given = { store, transport, clock, bootId, newId, logger, stages, metadata, fatal }
+  const shared = { ...given, registry, time, conditions }
 
   const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }
@@ -169,7 +158,7 @@ export function buildNode<Meta extends Placements>(
   }
   const hosting = new Hosting({ ...shared, self, host })
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
-  return { ...shared, ...parts, self, newId, wallMs, router, traffic: new Traffic() }
+  return { ...shared, ...parts, self, wallMs, router, traffic: new Traffic() }
 }
 
 function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {

@@ -11,7 +11,7 @@ import {
   type MemoryShares,
 } from './memory.ts'
 import { checkEncryption, checkPortsDiffer, checkTls } from './network-rules.ts'
-import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './schema.ts'
+import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from './schema.ts'
 import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './sentences.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
 import { SynodError } from '../../base/errors.ts'
@@ -37,7 +37,8 @@ interface DerivedSettings {
 }
 
 /** The validated configuration of one broker. config/schema.ts describes each setting. */
-export type BrokerConfig = Readonly<Omit<Settings, keyof DerivedSettings | 'clusterSecret'>> & DerivedSettings
+export type BrokerConfig = Readonly<Omit<ValidSettings, keyof DerivedSettings | 'clusterSecret'>> &
+  DerivedSettings
 
 export type ConfigSource = 'flag' | 'environment' | 'file' | 'default'
 
@@ -54,7 +55,7 @@ export interface ConfigInput {
 export interface LoadedConfig {
   readonly config: BrokerConfig
   /** The settings as they were given, for display. Includes secrets. */
-  readonly settings: Settings
+  readonly settings: ValidSettings
   /** Where each setting came from, by path. */
   readonly sources: ReadonlyMap<string, ConfigSource>
   /** What was ignored or changed, for the operator. */
@@ -147,7 +148,7 @@ function gather(input: ConfigInput) {
 }
 
 /** Checks the rules that involve several settings. */
-function check(settings: Settings, warnings: readonly string[]): BrokerConfig {
+function check(settings: ValidSettings, warnings: readonly string[]): BrokerConfig {
   const problems: string[] = []
   const report = (problem: string): void => void problems.push(problem)
   const id = brokerId(settings.brokerId)

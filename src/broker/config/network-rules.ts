@@ -1,6 +1,6 @@
 import { isLoopback } from '../../base/loopback.ts'
-import type { Settings } from './schema.ts'
-import type { Report, Seed } from './values.ts'
+import type { ValidSettings } from './schema.ts'
+import type { ReportProblem, Seed } from './values.ts'
 
 /** How a connection between brokers is protected: not at all, or by TLS with the cluster secret or with certificates. */
 export type Protection = 'plaintext' | 'secret' | 'certificates'
@@ -15,7 +15,7 @@ export interface InternalNetwork {
   readonly dialledHost: string | undefined
 }
 
-type Step = NonNullable<Settings['internal']['encryption']>
+type Step = NonNullable<ValidSettings['internal']['encryption']>
 
 /**
  * `internal.encryption` leads from plaintext to the secret, and `internal.tls.mode` from there to certificates. Brokers
@@ -23,7 +23,7 @@ type Step = NonNullable<Settings['internal']['encryption']>
  */
 export function internalNetwork(config: {
   readonly brokerId: number
-  readonly internal: Settings['internal']
+  readonly internal: ValidSettings['internal']
   readonly seeds: readonly Seed[]
   readonly clusterSecrets: readonly Buffer[]
 }): InternalNetwork {
@@ -43,7 +43,11 @@ export function internalNetwork(config: {
   return { isLocal, accepts, connectsWith, dialledHost: seeds.length === 0 ? undefined : own.host }
 }
 
-export function checkEncryption({ internal }: Settings, secrets: readonly Buffer[], report: Report): void {
+export function checkEncryption(
+  { internal }: ValidSettings,
+  secrets: readonly Buffer[],
+  report: ReportProblem,
+): void {
   if (secrets.length === 0 && (internal.encryption ?? 'off') !== 'off')
     report(
       `internal.encryption ${internal.encryption} encrypts with the cluster secret: set clusterSecretFile.`,
@@ -51,7 +55,7 @@ export function checkEncryption({ internal }: Settings, secrets: readonly Buffer
 }
 
 /** Checks that the TLS settings belong together. The broker checks the files when it starts. */
-export function checkTls(settings: Settings, report: Report): void {
+export function checkTls(settings: ValidSettings, report: ReportProblem): void {
   for (const port of ['public', 'internal'] as const) {
     const { tls } = settings[port]
     const given = Object.keys(tls).filter((name) => name.endsWith('File'))
@@ -68,7 +72,7 @@ export function checkTls(settings: Settings, report: Report): void {
     )
 }
 
-export function checkPortsDiffer(settings: Settings, report: Report): void {
+export function checkPortsDiffer(settings: ValidSettings, report: ReportProblem): void {
   const names = ['public', 'internal', 'management'] as const
   for (const [index, name] of names.entries()) {
     const { host, port = 0 } = settings[name]

@@ -209,7 +209,7 @@ export const SCHEMA = z.strictObject({
 })
 
 /** Settings that are valid individually but not yet checked against each other. */
-export type Settings = z.infer<typeof SCHEMA>
+export type ValidSettings = z.infer<typeof SCHEMA>
 
 /** Every setting, in the order of the documentation. */
 export function configFields(): readonly ConfigField[] {

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
-import type { Settings } from './schema.ts'
+import type { ValidSettings } from './schema.ts'
 
 /** Where a listener binds. Port 0 lets the system choose one. */
 export interface ListenAddress {
@@ -14,14 +14,14 @@ export interface Seed extends ListenAddress {
   readonly id: BrokerId
 }
 
-export type Report = (problem: string) => void
+export type ReportProblem = (problem: string) => void
 
 const SECRET_BYTES_MIN = 32
 /** A forged message is checked against each secret, so their number is bounded. */
 const SECRETS_MAX = 3
 
 /** Reads `id=host:port`. */
-export function parseSeed(text: string, report: Report): Seed[] {
+export function parseSeed(text: string, report: ReportProblem): Seed[] {
   const match = /^([1-9]\d{0,4})=(\[[0-9a-fA-F:.]+\]|[^:\s]+):([1-9]\d{0,4})$/.exec(text)
   const [id, address, portNumber] = [Number(match?.[1]), match?.[2] ?? '', Number(match?.[3])]
   if (match === null || id > 65_535 || portNumber > 65_535) {
@@ -33,8 +33,8 @@ export function parseSeed(text: string, report: Report): Seed[] {
 
 /** Reads the cluster secrets from either setting, one from each line. Messages never include a secret. */
 export function readSecrets(
-  settings: Pick<Settings, 'clusterSecret' | 'clusterSecretFile'>,
-  report: Report,
+  settings: Pick<ValidSettings, 'clusterSecret' | 'clusterSecretFile'>,
+  report: ReportProblem,
 ): Buffer[] {
   const { clusterSecret, clusterSecretFile: file } = settings
   if (clusterSecret !== undefined && file !== undefined)
@@ -55,7 +55,7 @@ export function readSecrets(
   return lines.map((line) => Buffer.from(line, 'hex'))
 }
 
-function readSecretFile(file: string, report: Report): string | undefined {
+function readSecretFile(file: string, report: ReportProblem): string | undefined {
   let text: string
   try {
     text = readFileSync(file, 'utf8')

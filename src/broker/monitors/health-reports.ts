@@ -11,7 +11,7 @@ import type { Node } from '../../replication/node.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import { isCallFailure } from '../../replication/routing/call-table.ts'
-import { fingerprintOf } from '../secrets.ts'
+import { secretFingerprint } from '../secrets.ts'
 
 /** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */
 const PATIENCE_MS = 4_500
@@ -105,7 +105,7 @@ export class HealthReports {
         .flatMap(({ id }) => (id === self.broker || heartbeats.isHeard(id) ? [] : id)),
       // `unheard` says the same in fewer bytes, and a short reply also passes a link that drops large packets.
       conditions: conditions.current().filter(({ peer }) => peer === undefined),
-      fingerprints: [...new Set(secrets.all().map(fingerprintOf))],
+      fingerprints: [...new Set(secrets.all().map(secretFingerprint))],
       ...(describeTls?.() ?? { encryption: 'loopback', certificates: [] }),
     }
   }

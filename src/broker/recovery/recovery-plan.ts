@@ -32,7 +32,7 @@ export interface Copy extends Replica, LogExtent {
 }
 
 /** What the surviving brokers hold. */
-export interface Survey {
+export interface Survivors {
   /** At least one. */
   readonly survivors: readonly Replica[]
   readonly copies: ReadonlyMap<GroupId, readonly Copy[]>
@@ -53,7 +53,7 @@ export interface RecoveryPlan {
 }
 
 /** Finds the groups without a majority of surviving voters, and the copy with which each continues. */
-export function planRecovery(metadata: Metadata, survey: Survey): RecoveryPlan {
+export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPlan {
   const isAlive = (replica: Replica) => survey.survivors.some((one) => sameReplica(one, replica))
   const lost = new Map<StoreId, BrokerId>()
   const noteLost = (replicas: readonly Replica[]) => {
@@ -94,7 +94,7 @@ export function planRecovery(metadata: Metadata, survey: Survey): RecoveryPlan {
 function continuation(
   group: GroupId,
   copies: readonly Copy[],
-  { survivors }: Survey,
+  { survivors }: Survivors,
 ): Omit<Rescue, 'group' | 'voters' | 'configuration'> {
   const best = bestCopy(copies)
   const isDamaged = copies.some(({ tailChains }) => tailChains === undefined)

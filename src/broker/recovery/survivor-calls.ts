@@ -11,7 +11,7 @@ const POLL_MS = 10
 /** The most groups in one call. */
 export const GROUPS_MAX = 1_000
 
-export interface Report {
+export interface SurvivorReport {
   /** The store has lost writes, so neither its votes nor its copies count. */
   readonly isFenced: boolean
   /** The peers that this broker hears. */
@@ -48,8 +48,8 @@ export class SurvivorCalls {
   }
 
   /** The broker's copies of these groups, of which there is at least one. */
-  async report(broker: BrokerId, groups: readonly GroupId[]): Promise<Report> {
-    const reports: Report[] = []
+  async report(broker: BrokerId, groups: readonly GroupId[]): Promise<SurvivorReport> {
+    const reports: SurvivorReport[] = []
     for (const part of inParts(groups, GROUPS_MAX)) reports.push(await this.#report(broker, part))
     return { ...reports.at(-1)!, copies: reports.flatMap(({ copies }) => copies) }
   }
@@ -69,7 +69,7 @@ export class SurvivorCalls {
     for (const part of inParts(orders, GROUPS_MAX)) await this.#takeOver(broker, part)
   }
 
-  #reportHere(groups: readonly GroupId[]): Report {
+  #reportHere(groups: readonly GroupId[]): SurvivorReport {
     const { registry, heartbeats, voteEligibility, self } = this.#node
     const copies = groups.flatMap((group): Copy[] => {
       const paxos = registry.replica(group)?.paxos

@@ -17,7 +17,7 @@ import { ChangeLog, isSecondHand, type KeyedChange, ChangeRecorder, type Recorde
 import { increment } from './cluster-status.ts'
 import { ClusterView, type Survey } from './cluster-view.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
-import { PeerReports, POLL_MS, type Position, type Report } from './peer-reports.ts'
+import { PeerReports, POLL_MS, type ReportPosition, type PeerReport } from './peer-reports.ts'
 
 /** A stalled peer must not delay the first snapshot for long. */
 const FIRST_REPORTS_MS = 500
@@ -166,7 +166,7 @@ export class ClusterEvents {
     return this.#parts.status.brokers().flatMap(({ id, state }) => (state === 'dead' ? [] : id))
   }
 
-  async #report(known: Position | undefined, signal: AbortSignal | undefined): Promise<Report> {
+  async #report(known: ReportPosition | undefined, signal: AbortSignal | undefined): Promise<PeerReport> {
     const { bootId, clock } = this.#parts
     const from = known?.bootId === bootId ? known : undefined
     if (from?.version === this.#ownVersion && !this.#isStopped)

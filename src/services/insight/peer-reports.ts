@@ -17,10 +17,10 @@ const PAUSE_MS_PER_PARTITION = 0.05
 
 const positionSchema = z.object({ bootId: z.string(), sequence: z.number(), version: z.number() })
 /** How much of a broker's news the asking broker has. */
-export type Position = z.infer<typeof positionSchema>
+export type ReportPosition = z.infer<typeof positionSchema>
 
-export interface Report {
-  readonly position: Position
+export interface PeerReport {
+  readonly position: ReportPosition
   readonly changes: readonly KeyedChange[]
   /** A broker of an older version reports its leaders in another form, which is not read. */
   readonly leaders?: readonly ReplicaRow[] | undefined
@@ -45,7 +45,10 @@ interface Options {
   /** The other brokers that are alive. */
   readonly peers: () => readonly BrokerId[]
   /** This broker's own report, as soon as it has news beyond the position. */
-  readonly report: (position: Position | undefined, signal: AbortSignal | undefined) => Promise<Report>
+  readonly report: (
+    position: ReportPosition | undefined,
+    signal: AbortSignal | undefined,
+  ) => Promise<PeerReport>
   readonly onReport: (changes: readonly KeyedChange[]) => void
 }
 
@@ -58,7 +61,7 @@ interface Poll {
 /** Fetches the reports of the other brokers by long polling, but only while a client watches. */
 export class PeerReports {
   readonly #options: Options
-  readonly #call: Call<Position | undefined, Report>
+  readonly #call: Call<ReportPosition | undefined, PeerReport>
   readonly #polls = new Map<BrokerId, Poll>()
   readonly #waiters = new Waiters<'answer' | 'pause'>()
 
@@ -67,7 +70,7 @@ export class PeerReports {
     this.#call = options.calls.define({
       name: 'cluster-changes',
       request: json(positionSchema.optional()),
-      reply: json<Report>(reportSchema),
+      reply: json<PeerReport>(reportSchema),
       effect: () => 'read-only',
       run: (position, { abort }) => options.report(position, abort?.signal),
     })
@@ -107,7 +110,7 @@ export class PeerReports {
     const { calls, clock, onReport } = this.#options
     const { signal } = poll.stop
     const context = { timeoutMs: 2 * POLL_MS, abort: { signal } }
-    let position: Position | undefined
+    let position: ReportPosition | undefined
     while (!signal.aborted) {
       const report = await calls.ask(broker, this.#call, position, context)
       if (signal.aborted) return

@@ -8,8 +8,8 @@ import type { Topics } from '../metadata/port/topics.ts'
 import { ClusterEvents } from './cluster-events.ts'
 import { clusterStatus, describePartitions, paxosState } from './cluster-status.ts'
 import { Survey } from './cluster-view.ts'
-import { clusterStatistics, type DiskSpace } from './statistics.ts'
-import { checkStop } from './stop-checks.ts'
+import { clusterStatistics, type DiskFigures } from './statistics.ts'
+import { judgeStop } from './stop-checks.ts'
 import { Traces } from './traces.ts'
 
 interface Uses {
@@ -18,7 +18,7 @@ interface Uses {
 }
 
 /** Shows the state of the cluster, and changes nothing. */
-export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskSpace }) {
+export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskFigures }) {
   return ({ metadataGroup, inspector }: Uses) => {
     const survey = new Survey(node)
     const perRequest = new Throttle(node.clock)
@@ -41,7 +41,7 @@ export function insightService(node: Node<Metadata>, { disk }: { readonly disk: 
       watch: events.watch.bind(events),
       async checkStop(broker: BrokerId) {
         const view = await survey.leaders()
-        return perRequest.run(() => checkStop(broker, view, status.brokers(), node.metadata))
+        return perRequest.run(() => judgeStop(broker, view, status.brokers(), node.metadata))
       },
     }
     return {

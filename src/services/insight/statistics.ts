@@ -12,7 +12,7 @@ import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaFigures, type Survey } fr
 import { HistogramReader } from './histogram.ts'
 import type { BrokerStats, Rates, RatesQuery, Series, Statistics, TopicStats } from './port/statistics.ts'
 
-export interface DiskSpace {
+export interface DiskFigures {
   readonly freeBytes: number | undefined
   readonly sizeBytes: number | undefined
 }
@@ -22,7 +22,7 @@ export function clusterStatistics(
   node: Node<Metadata>,
   survey: Survey,
   throttle: Throttle,
-  disk: DiskSpace,
+  disk: DiskFigures,
 ): Statistics {
   const { calls } = node.router
   const rates = new RateReader(node)
@@ -52,7 +52,7 @@ export function clusterStatistics(
   }
 }
 
-function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: DiskSpace): BrokerStats {
+function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: DiskFigures): BrokerStats {
   const nowMs = wallMs()
   let recordsPerSecond = 0
   for (const partition of registry.partitions()) {

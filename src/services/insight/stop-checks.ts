@@ -11,7 +11,7 @@ const EXAMPLES_MAX = 10
  * Tells whether writes would continue without a broker. The view must be new. If several replicas claim to lead a group,
  * the worst answer counts: a broker of an older version reports no ballot, and a wrong "safe" would stop writes.
  */
-export function checkStop(
+export function judgeStop(
   broker: BrokerId,
   view: ClusterView,
   members: readonly MemberStatus[],

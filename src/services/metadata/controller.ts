@@ -5,7 +5,7 @@ import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_DEFAULT } from '../../base
 import { definitionFor, type CommandRequest } from './machine/commands.ts'
 import { REPLICATION_FACTOR_MAX } from './machine/commands/definition.ts'
 import type { Node } from '../../replication/node.ts'
-import { COMMAND_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-group.ts'
+import { METADATA_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-group.ts'
 import type { CommandResult } from './machine/outcomes.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
 import { liveViewOf, registeredHealth } from './operations/operation-obstacles.ts'
@@ -38,7 +38,7 @@ export class Controller {
     // A newly elected controller may not have applied all chosen commands yet.
     const known = await group.replica.readBarrier()
     if (request.kind === 'position') return { slot: known }
-    await group.reached(known, COMMAND_TIMEOUT_MS)
+    await group.reached(known, METADATA_TIMEOUT_MS)
     const earlier = this.#earlierResult(request)
     if (earlier !== undefined) return { slot: known, ...earlier }
     await this.#formCluster()

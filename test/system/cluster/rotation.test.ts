@@ -3,7 +3,7 @@ import { randomBytes, X509Certificate } from 'node:crypto'
 import { Agent } from 'node:https'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fingerprintOf } from '../../../src/broker/secrets.ts'
+import { secretFingerprint } from '../../../src/broker/secrets.ts'
 import { Authority } from '../../../src/cli/tls/authority.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { within } from '../../support/eventually.ts'
@@ -120,7 +120,7 @@ test('a plain cluster moves to TLS and changes its certificates, CA and secret, 
   }
   const share = ({ secretFile }: TlsBroker, ...secrets: string[]) => {
     replaceFile(secretFile, secrets.join('\n'))
-    return JSON.stringify(secrets.map((secret) => fingerprintOf(Buffer.from(secret, 'hex'))))
+    return JSON.stringify(secrets.map((secret) => secretFingerprint(Buffer.from(secret, 'hex'))))
   }
   const doctor = async () =>
     (await runSynod(['doctor', '--url', first.url], { SYNOD_CA_FILE: first.certificates.caFile })).out

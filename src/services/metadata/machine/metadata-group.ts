@@ -12,7 +12,7 @@ import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes
 
 /** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
-export const COMMAND_TIMEOUT_MS = 5_000
+export const METADATA_TIMEOUT_MS = 5_000
 const CHECKPOINTS_LEVEL: FeatureLevel = 2
 export const WAITING_MAX = 10_000
 
@@ -61,14 +61,14 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
     const { result, slot } = await this.propose(
       encodeProposal(command, this.metadata.level),
-      COMMAND_TIMEOUT_MS,
+      METADATA_TIMEOUT_MS,
     )
     return { outcome: result.outcome, slot }
   }
 
   /** Replaces the voters, which only the controller can do. */
   async reconfigure(voters: readonly Replica[]): Promise<void> {
-    await this.replica.reconfigure(voters, COMMAND_TIMEOUT_MS)
+    await this.replica.reconfigure(voters, METADATA_TIMEOUT_MS)
   }
 
   /** Waits until this broker has applied the metadata up to `slot`. */
