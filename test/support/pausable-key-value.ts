@@ -1,4 +1,10 @@
-import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../../src/replication/storage/key-value.ts'
+import type {
+  KeyRange,
+  KeyValue,
+  WriteOperation,
+  Pair,
+  Scan,
+} from '../../src/replication/storage/key-value.ts'
 import { MemoryKeyValue } from '../../src/replication/storage/memory-key-value.ts'
 
 /** An in-memory database whose writes a test can delay or fail. */
@@ -42,7 +48,7 @@ export class PausableKeyValue implements KeyValue {
     return new PausableKeyValue(this.#inner.copy())
   }
 
-  async batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void> {
+  async batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void> {
     this.batchCount++
     if (this.#isPaused) await this.#resumed()
     if (this.#failure !== undefined) throw this.#failure

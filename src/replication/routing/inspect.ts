@@ -9,7 +9,7 @@ import { json, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
 /** The live state of a group at one replica. */
-export interface GroupState extends PaxosState {
+export interface PaxosGroupState extends PaxosState {
   /** The number of the configuration that is in force at this replica. */
   readonly configuration: number
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
@@ -35,7 +35,7 @@ interface InspectorOptions {
 export class Inspector {
   readonly #self: BrokerId
   readonly #options: InspectorOptions
-  readonly #states: Call<GroupId[], readonly (GroupState | null)[]>
+  readonly #states: Call<GroupId[], readonly (PaxosGroupState | null)[]>
 
   constructor(options: InspectorOptions) {
     this.#options = options
@@ -50,7 +50,7 @@ export class Inspector {
   }
 
   /** The state of the local replica, if there is one. */
-  #here(group: GroupId): GroupState | undefined {
+  #here(group: GroupId): PaxosGroupState | undefined {
     const { registry, router, store, clock } = this.#options
     const replica = registry.replica(group)
     if (replica === undefined) return undefined
@@ -80,7 +80,7 @@ export class Inspector {
   }
 
   /** Undefined if the broker has no replica, or does not respond. */
-  async at(broker: BrokerId, group: GroupId): Promise<GroupState | undefined> {
+  async at(broker: BrokerId, group: GroupId): Promise<PaxosGroupState | undefined> {
     const context = { group, timeoutMs: STATE_TIMEOUT_MS }
     const states = await this.#options.router.calls.ask(broker, this.#states, [group], context)
     return states?.[0] ?? undefined
@@ -90,7 +90,7 @@ export class Inspector {
    * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a
    * reconfiguration none of the others may know the new leader. It keeps no cache, because copies are deleted on its word.
    */
-  async leaderState({ group, replicas }: RoutedGroup): Promise<GroupState | undefined> {
+  async leaderState({ group, replicas }: RoutedGroup): Promise<PaxosGroupState | undefined> {
     const asked = new Set<BrokerId>()
     let next = this.#options.router.leaderOf(group) ?? replicas[0]
     while (next !== undefined) {

@@ -1,5 +1,5 @@
 /** One change in a batch. The caller must not modify the key or value afterwards. */
-export type Operation =
+export type WriteOperation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array }
 
@@ -28,7 +28,7 @@ export interface Scan extends KeyRange {
  */
 export interface KeyValue {
   /** Atomic and in order. With `sync`, the batch is durable when the promise resolves. */
-  batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void>
+  batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   /** Returns the values in the order of `keys`. */
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>
@@ -45,7 +45,7 @@ export interface KeyValue {
 }
 
 /** Total size of the keys and values. It is a lower bound of what the batch adds to LevelDB's write buffer. */
-export function operationBytes(operations: readonly Operation[]): number {
+export function operationBytes(operations: readonly WriteOperation[]): number {
   let bytes = 0
   for (const operation of operations) {
     bytes += operation.key.length + (operation.type === 'put' ? operation.value.length : 0)

@@ -1,6 +1,6 @@
 import { asBuffer } from '../../base/codec/bytes.ts'
 import { invariant } from '../../base/invariant.ts'
-import type { KeyRange, KeyValue, Operation, Pair, Scan } from './key-value.ts'
+import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from './key-value.ts'
 
 /**
  * An in-memory database for tests and simulators. Keys are latin1 strings, which sort like their bytes. Closing keeps
@@ -10,7 +10,7 @@ export class MemoryKeyValue implements KeyValue {
   #keys: string[] = []
   #pairs: Pair[] = []
 
-  async batch(operations: readonly Operation[], _options: { readonly sync: boolean }): Promise<void> {
+  async batch(operations: readonly WriteOperation[], _options: { readonly sync: boolean }): Promise<void> {
     for (const operation of operations) this.#change(operation)
   }
 
@@ -67,7 +67,7 @@ export class MemoryKeyValue implements KeyValue {
     return this.#pairs.length
   }
 
-  #change(operation: Operation): void {
+  #change(operation: WriteOperation): void {
     const text = textOf(operation.key)
     const at = this.#position(text)
     const isThere = this.#keys[at] === text

@@ -29,7 +29,7 @@ export function pathOf(claim: string): string[] {
 }
 
 /** How a rule names the claim at this path. */
-export function claimOf(path: readonly string[]): string {
+export function claimNameOf(path: readonly string[]): string {
   if (path.length === 1) return path[0]!
   return path.map((step) => `/${step.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
 }

@@ -1,4 +1,4 @@
-import { claimOf, isWordList } from './claim-values.ts'
+import { claimNameOf, isWordList } from './claim-values.ts'
 import { covers, GRANT } from './grants.ts'
 import { CERTIFICATE_CLAIMS, type IssuerSpec, type Rule } from './issuers.ts'
 import { fitsName, PLACEHOLDER } from './rules.ts'
@@ -24,7 +24,7 @@ function claimFlaw(claim: string, { kind }: IssuerSpec): Flaw | undefined {
     return [`certificates have no claim '${claim}'`, 'Use cn, uri or dns.']
   const dotted = DOTTED_PATH.exec(claim)?.[1]
   if (dotted !== undefined)
-    return ['dots do not lead into nested claims', `Write the claim as ${claimOf(dotted.split('.'))}`]
+    return ['dots do not lead into nested claims', `Write the claim as ${claimNameOf(dotted.split('.'))}`]
   if (claim.startsWith('/') && BAD_POINTER.test(claim))
     return [
       `'${claim}' is not a JSON pointer to a claim`,

@@ -1,5 +1,5 @@
 import { suggestName } from '../../base/did-you-mean.ts'
-import { claimAt, claimOf, isObject, pathOf, valuesOf } from './claim-values.ts'
+import { claimAt, claimNameOf, isObject, pathOf, valuesOf } from './claim-values.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { Principal } from './principal.ts'
 import { fitsName, grantsOf, isMatch, matchingValues, PLACEHOLDER } from './rules.ts'
@@ -82,7 +82,7 @@ function whyUnmatched(rule: Rule, statement: Statement, paths: readonly string[]
   if (inner !== undefined)
     return [
       'wrong-type',
-      `Your claim is an object. Does the rule mean ${listed([claimOf([...pathOf(rule.claim), inner])])}?`,
+      `Your claim is an object. Does the rule mean ${listed([claimNameOf([...pathOf(rule.claim), inner])])}?`,
     ]
   return ['value-differs', `Your claim has ${listed(values)}. ${differenceOf(rule, values)}`]
 }
@@ -106,7 +106,7 @@ function missingHint(claim: string, { claims }: Statement, paths: readonly strin
   if (claim === 'sub') return 'For a JWT without `sub`, name the claim that is its subject.'
   // `roles` may mean `/realm_access/roles` or `https://example.org/roles`, and `a.b` may mean `/a/b`.
   const wordsOf = (name: string) => name.split(/~1|[/.:]/).filter((word) => word !== '')
-  const [names, words] = [paths.map(claimOf), wordsOf(claim)]
+  const [names, words] = [paths.map(claimNameOf), wordsOf(claim)]
   const meant =
     names.find((name) => wordsOf(name).join() === words.join()) ??
     names.find((name) => wordsOf(name).at(-1) === words.at(-1)) ??

@@ -4,7 +4,7 @@ import type { BrokerLag, BrokerStatus, MemberStatus } from '../../base/status.ts
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { BrokerInfo, Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import type { GroupState, Inspector } from '../../replication/routing/inspect.ts'
+import type { PaxosGroupState, Inspector } from '../../replication/routing/inspect.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { PartitionState } from '../metadata/port/topics.ts'
 import type { ClusterView, Survey } from './cluster-view.ts'
@@ -114,7 +114,7 @@ export async function paxosState(
   parts: { readonly self: BrokerId; readonly survey: Survey; readonly inspector: Inspector },
   topic: Topic,
   partition: number,
-): Promise<GroupState> {
+): Promise<PaxosGroupState> {
   const placement = topic.partitions[partition]!
   const claims = (await parts.survey.partitions([placement])).claims(placement.group)
   for (const broker of new Set([...claims.map((claim) => claim.broker), parts.self, ...placement.replicas])) {

@@ -8,7 +8,7 @@ import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { json, type Call } from '../../replication/routing/call.ts'
 import { Partition } from '../log/replica/partition.ts'
-import { currentRate, intervalAt } from '../log/replica/rate-history.ts'
+import { latestRate, intervalAt } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 
 /** Short, so that a stalled broker that is not yet suspected delays a response only a little. */
@@ -198,7 +198,7 @@ export class Survey {
       partition.logStart,
       partition.highWatermark,
       store.groupBytes(group),
-      currentRate(runs, nowMs),
+      latestRate(runs, nowMs),
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
     ]

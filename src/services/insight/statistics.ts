@@ -6,7 +6,7 @@ import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import { json, type Call } from '../../replication/routing/call.ts'
 import { Partition } from '../log/replica/partition.ts'
-import { addRun, currentRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/replica/rate-history.ts'
+import { addRun, latestRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaFigures, type Survey } from './cluster-view.ts'
 import { HistogramReader } from './histogram.ts'
@@ -59,7 +59,7 @@ function ownStats({ self, registry, metadata, stages, wallMs }: Node, disk: Disk
     if (!(partition instanceof Partition)) continue
     const led = partition.rates.runs(intervalAt(nowMs)).filter(({ leader }) => leader === self.broker)
     if (led.length === 0 || isInternalTopic(metadata.partition(partition.group)?.topic.name ?? '')) continue
-    recordsPerSecond += currentRate(led, nowMs)
+    recordsPerSecond += latestRate(led, nowMs)
   }
   return {
     diskFreeBytes: disk.freeBytes,
@@ -142,7 +142,7 @@ class RateReader {
     const series = new Map<string, Series>()
     for (const [key, counts] of sums) {
       series.set(by === 'topic' ? topics[key]!.name : String(key), {
-        current: currentRate([{ first, counts }], nowMs),
+        current: latestRate([{ first, counts }], nowMs),
         values: counts.slice(0, stepCount).map((count) => (count * 1_000) / INTERVAL_MS),
       })
     }

@@ -6,7 +6,7 @@ import type { Message } from '../../../src/consensus/paxos/messages.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
 import { CATCH_UP_BYTES_MAX, CatchUpPace } from '../../../src/replication/replica/catch-up-pace.ts'
 import { Loop } from '../../../src/replication/replica/loop.ts'
-import { operationBytes, type Operation } from '../../../src/replication/storage/key-value.ts'
+import { operationBytes, type WriteOperation } from '../../../src/replication/storage/key-value.ts'
 import { brokerId, groupId, slot } from '../../../src/base/ids.ts'
 import { ballot } from '../../consensus/paxos/lone-replica.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
@@ -32,7 +32,10 @@ class SlowKeyValue extends PausableKeyValue {
     this.#clock = clock
   }
 
-  override async batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void> {
+  override async batch(
+    operations: readonly WriteOperation[],
+    options: { readonly sync: boolean },
+  ): Promise<void> {
     const clock = this.#clock
     if (clock === undefined) return super.batch(operations, options)
     const ms = (2 * CHUNK_MS * operationBytes(operations)) / MIB

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Inspector, type GroupState } from '../../../src/replication/routing/inspect.ts'
+import { Inspector, type PaxosGroupState } from '../../../src/replication/routing/inspect.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/base/ids.ts'
 
 const GROUP = groupId(1)
@@ -8,10 +8,10 @@ const GROUP = groupId(1)
 /** Brokers 1 to 7 hold replicas. Only the broker in `knows` knows that `leader` leads. */
 async function found(leader: number, hint: number | undefined, knows: readonly number[] = []) {
   const asked: BrokerId[] = []
-  const stateAt = (broker: BrokerId): GroupState => {
+  const stateAt = (broker: BrokerId): PaxosGroupState => {
     asked.push(broker)
     const named = broker === leader || knows.includes(broker) ? { leader: brokerId(leader) } : {}
-    return { answeredBy: broker, role: broker === leader ? 'leader' : 'retired', ...named } as GroupState
+    return { answeredBy: broker, role: broker === leader ? 'leader' : 'retired', ...named } as PaxosGroupState
   }
   const router = {
     leaderOf: () => (hint === undefined ? undefined : brokerId(hint)),

@@ -2,7 +2,7 @@ import {
   operationBytes,
   type KeyRange,
   type KeyValue,
-  type Operation,
+  type WriteOperation,
   type Pair,
   type Scan,
 } from '../../../src/replication/storage/key-value.ts'
@@ -11,7 +11,7 @@ import type { MemoryDisk } from '../../../src/replication/storage/memory-log-sto
 import type { StoreFiles } from '../../../src/replication/storage/options.ts'
 
 interface Written {
-  readonly operations: readonly Operation[]
+  readonly operations: readonly WriteOperation[]
   isSynced: boolean
 }
 
@@ -28,7 +28,7 @@ export class CrashingKeyValue implements KeyValue {
     this.#now = start.copy()
   }
 
-  async batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void> {
+  async batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void> {
     if (this.failWith !== undefined) throw this.failWith
     this.written.push({ operations, isSynced: options.sync })
     await this.#now.batch(operations, options)

@@ -6,7 +6,7 @@ import {
   operationBytes,
   scanPages,
   type KeyValue,
-  type Operation,
+  type WriteOperation,
 } from '../../../src/replication/storage/key-value.ts'
 import { LevelKeyValue } from '../../../src/replication/storage/leveldb/level-key-value.ts'
 import { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
@@ -14,7 +14,7 @@ import { tempDir } from '../../support/temp-dir.ts'
 
 const key = fc.uint8Array({ maxLength: 2, max: 5 }).map((bytes) => Buffer.from([9, ...bytes]))
 const value = fc.uint8Array({ maxLength: 30 }).map((bytes) => Buffer.from(bytes))
-const operation: fc.Arbitrary<Operation> = fc.oneof(
+const operation: fc.Arbitrary<WriteOperation> = fc.oneof(
   fc.tuple(key, value).map(([at, what]) => ({ type: 'put' as const, key: at, value: what })),
   key.map((at) => ({ type: 'del' as const, key: at })),
 )
@@ -66,7 +66,7 @@ test('LevelDB and the in-memory database return the same results', async (t) => 
 
 test('pages of any size give the whole range once', async () => {
   const database = new MemoryKeyValue()
-  const operations = Array.from({ length: 23 }, (_, index): Operation => {
+  const operations = Array.from({ length: 23 }, (_, index): WriteOperation => {
     return { type: 'put', key: Buffer.from([1, index]), value: Buffer.alloc(index) }
   })
   await database.batch(operations, { sync: true })

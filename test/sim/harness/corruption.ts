@@ -1,6 +1,6 @@
 import { readFloor } from '../../../src/replication/storage/index/rows.ts'
 import { decodeRecord } from '../../../src/replication/storage/journal/journal-record.ts'
-import type { Operation, Pair } from '../../../src/replication/storage/key-value.ts'
+import type { WriteOperation, Pair } from '../../../src/replication/storage/key-value.ts'
 import { FLOOR_KEY, JOURNAL_TAG, numberOf, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
 import { readIndex } from '../../../src/replication/storage/recovery/stored-index.ts'
@@ -57,7 +57,7 @@ export async function corruptRecord(
   return flipped(pair, random.integer(headLength), random)
 }
 
-export function operationOf({ key, value }: Corruption): Operation {
+export function operationOf({ key, value }: Corruption): WriteOperation {
   return value === undefined ? { type: 'del', key } : { type: 'put', key, value }
 }
 

@@ -2,7 +2,7 @@ import {
   operationBytes,
   type KeyRange,
   type KeyValue,
-  type Operation,
+  type WriteOperation,
   type Pair,
   type Scan,
 } from '../../../src/replication/storage/key-value.ts'
@@ -21,7 +21,7 @@ export interface DatabaseOptions {
   /** For mutants: acknowledges syncs without performing them. */
   readonly isLying: boolean
   /** For mutants: changes a batch before it is written. */
-  readonly alters?: ((operations: readonly Operation[]) => readonly Operation[]) | undefined
+  readonly alters?: ((operations: readonly WriteOperation[]) => readonly WriteOperation[]) | undefined
 }
 
 /** The data that survives any power cut. */
@@ -34,7 +34,7 @@ export class FaultyDatabase implements KeyValue {
   private readonly durable: DurableData
   private readonly live: MemoryKeyValue
   /** Batches that are not durable yet, in order. The last ones may still be in flight. */
-  private unsafe: { readonly operations: readonly Operation[]; readonly bytes: number }[] = []
+  private unsafe: { readonly operations: readonly WriteOperation[]; readonly bytes: number }[] = []
   private unsafeBytes = 0
   /** The number of those batches whose write has completed. */
   private writtenCount = 0
@@ -57,7 +57,7 @@ export class FaultyDatabase implements KeyValue {
     return this.unsafe.length
   }
 
-  batch(given: readonly Operation[], { sync }: { readonly sync: boolean }): Promise<void> {
+  batch(given: readonly WriteOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     const { timing, unsafe, options } = this
     if (this.isDead) return new Promise(() => {})
     const operations = options.alters?.(given) ?? given
@@ -114,7 +114,7 @@ export class FaultyDatabase implements KeyValue {
   async close(): Promise<void> {}
 
   /** Silently changes or deletes an existing value. */
-  async corrupt(operation: Operation): Promise<void> {
+  async corrupt(operation: WriteOperation): Promise<void> {
     for (const database of [this.durable.contents, this.live])
       if ((await database.get(operation.key)) !== undefined) await database.batch([operation], { sync: true })
   }

@@ -1,5 +1,5 @@
 import type { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
-import type { Operation } from '../../../src/replication/storage/key-value.ts'
+import type { WriteOperation } from '../../../src/replication/storage/key-value.ts'
 import type { Rule } from './judge.ts'
 
 /** A deliberate bug that a simulator must detect. Mutants patch production code from outside. */
@@ -10,7 +10,7 @@ export interface SharedMutant {
   readonly install?: () => () => void
   /** The disk acknowledges syncs of the journal without performing them. */
   readonly isDiskLying?: boolean
-  readonly altersJournal?: (operations: readonly Operation[]) => readonly Operation[]
+  readonly altersJournal?: (operations: readonly WriteOperation[]) => readonly WriteOperation[]
   /** Changes the index before a restart reads it. */
   readonly tampersIndex?: (index: MemoryKeyValue) => Promise<void>
   /** Rules to disable, so that a later consequence of the bug must be detected instead. */

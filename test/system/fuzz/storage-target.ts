@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts'
 import type { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
-import type { KeyValue, Operation, Pair } from '../../../src/replication/storage/key-value.ts'
+import type { KeyValue, WriteOperation, Pair } from '../../../src/replication/storage/key-value.ts'
 import { IDENTITY_KEY } from '../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../src/replication/storage/log-store.ts'
 import { openMemoryStore, type MemoryDisk } from '../../../src/replication/storage/memory-log-store.ts'
@@ -107,7 +107,7 @@ async function mutate(database: MemoryKeyValue, { kind }: Damage, source: ByteSo
   const { random } = source
   const { key, value } = random.pick(pairs)
   const other: Pair = random.pick(pairs)
-  const operations: Operation[] =
+  const operations: WriteOperation[] =
     kind === 'value'
       ? [{ type: 'put', key, value: random.chance(0.7) ? source.flip(value) : source.mutate(value) }]
       : kind === 'swap'

@@ -1,5 +1,5 @@
 import type { GroupLog } from '../index/group-log.ts'
-import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
+import { scanPages, type KeyValue, type WriteOperation } from '../key-value.ts'
 import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { marksEnd, readMarkRow } from '../index/mark-rows.ts'
@@ -25,7 +25,7 @@ export async function freeTrimmed(
   log: GroupLog,
   budget: Budget,
 ): Promise<boolean> {
-  const operations: Operation[] = []
+  const operations: WriteOperation[] = []
   await freeParts(base, index, log, operations)
   budget.left -= operations.length
   const areRunsDone = await freeRuns(base, index, log, { operations, budget })
@@ -38,7 +38,7 @@ export async function freeTrimmed(
 }
 
 interface Sweep {
-  readonly operations: Operation[]
+  readonly operations: WriteOperation[]
   readonly budget: Budget
 }
 
@@ -47,7 +47,7 @@ async function freeParts(
   base: KeyValue,
   index: LogIndex,
   log: GroupLog,
-  operations: Operation[],
+  operations: WriteOperation[],
 ): Promise<void> {
   const { state, stateLsn, group } = log
   if (state === undefined) return

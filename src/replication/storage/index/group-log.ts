@@ -11,7 +11,7 @@ import {
   type AppliedProgress,
   type IndexedPersist,
 } from './rows.ts'
-import type { Operation } from '../key-value.ts'
+import type { WriteOperation } from '../key-value.ts'
 import type { OffsetMark } from '../log-store.ts'
 
 const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
@@ -245,7 +245,7 @@ export class IndexLayer {
   /** LSNs that the index no longer refers to, with the approximate size of their records. */
   readonly garbage = new Map<number, number>()
   /** Operations that are written unchanged, such as the deletion of freed rows. */
-  readonly operations: Operation[] = []
+  readonly operations: WriteOperation[] = []
   bytes = 0
 
   get isEmpty(): boolean {
@@ -267,7 +267,7 @@ export class IndexLayer {
     this.bytes += ROW_BYTES
   }
 
-  addOperations(operations: readonly Operation[]): void {
+  addOperations(operations: readonly WriteOperation[]): void {
     for (const operation of operations) {
       this.operations.push(operation)
       this.bytes += operation.key.length + ROW_BYTES

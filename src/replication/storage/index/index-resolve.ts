@@ -6,7 +6,7 @@ import {
   type GroupChanges,
   type IndexLayer,
 } from './group-log.ts'
-import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
+import { scanPages, type KeyValue, type WriteOperation } from '../key-value.ts'
 import {
   appliedKey,
   checkpointKey,
@@ -51,9 +51,9 @@ export async function resolveLayer(
   layer: IndexLayer,
   logs: ReadonlyMap<GroupId, FrozenLog>,
   number: number,
-): Promise<Operation[]> {
-  const operations: Operation[] = [...layer.operations]
-  const puts: Operation[] = []
+): Promise<WriteOperation[]> {
+  const operations: WriteOperation[] = [...layer.operations]
+  const puts: WriteOperation[] = []
   for (const [group, changes] of layer.groups) {
     if (changes.deleted !== undefined) {
       dropGroup(layer, group, changes, operations, puts)
@@ -76,7 +76,7 @@ export async function resolveLayer(
   return operations
 }
 
-function putRows(group: GroupId, changes: GroupChanges, number: number, puts: Operation[]): void {
+function putRows(group: GroupId, changes: GroupChanges, number: number, puts: WriteOperation[]): void {
   for (const run of changes.runs) puts.push({ type: 'put', key: runKey(group, run.first), value: run.value })
   for (const [slot, run] of changes.repairs) {
     const key = repairedKey(group, slot)
@@ -103,8 +103,8 @@ function dropGroup(
   layer: IndexLayer,
   group: GroupId,
   changes: GroupChanges,
-  operations: Operation[],
-  puts: Operation[],
+  operations: WriteOperation[],
+  puts: WriteOperation[],
 ): void {
   for (const run of [...changes.droppedRuns, ...changes.runs]) layer.addGarbage(run.lsn, runBytes(run))
   for (const run of changes.repairs.values()) if (run !== undefined) layer.addGarbage(run.lsn, runBytes(run))
@@ -121,7 +121,7 @@ interface Dropping {
   readonly group: GroupId
   readonly changes: GroupChanges
   readonly log: FrozenLog
-  readonly operations: Operation[]
+  readonly operations: WriteOperation[]
 }
 
 /**
@@ -186,7 +186,7 @@ async function dropDead(base: KeyValue, dropping: Dropping): Promise<void> {
   })
 }
 
-async function headPut(base: KeyValue, changes: GroupChanges, log: FrozenLog): Promise<Operation> {
+async function headPut(base: KeyValue, changes: GroupChanges, log: FrozenLog): Promise<WriteOperation> {
   const { state } = log
   if (state === undefined) throw new DamagedStoreError(`Group ${log.group} has entries but no state record.`)
   const key = headKey(log.group)

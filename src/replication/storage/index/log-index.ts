@@ -9,7 +9,7 @@ import {
   STATE_VALUE_BYTES,
   type GroupLog,
 } from './group-log.ts'
-import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
+import { operationBytes, type KeyValue, type WriteOperation } from '../key-value.ts'
 import { BASE_NUMBER, batchKey, INDEX_TAG, tagRange } from '../keys.ts'
 import type { AppliedState } from '../log-store.ts'
 import { resolveLayer, type FrozenLog } from './index-resolve.ts'
@@ -189,7 +189,7 @@ export class LogIndex {
     this.recordedLsn = lsn
   }
 
-  #addTrust(operations: Operation[], number: number, toLsn: number): void {
+  #addTrust(operations: WriteOperation[], number: number, toLsn: number): void {
     if (this.#base.number < number) {
       const own = batchKey(number)
       operations.push({
@@ -205,14 +205,14 @@ export class LogIndex {
     operations.push(this.#basePut())
   }
 
-  #basePut(): Operation {
+  #basePut(): WriteOperation {
     const key = batchKey(BASE_NUMBER)
     const { number, lsn } = this.#base
     const row = { number, fromLsn: this.#isDistrusted ? DISTRUSTED : 0, toLsn: lsn }
     return { type: 'put', key, value: encodeBatchRow(key, row) }
   }
 
-  #written(batch: Trust, operations: readonly Operation[]): void {
+  #written(batch: Trust, operations: readonly WriteOperation[]): void {
     this.#number = batch.number
     this.#flushedLsn = batch.lsn
     this.#bytesWritten += operationBytes(operations)
@@ -224,7 +224,7 @@ export class LogIndex {
     }
   }
 
-  async #resolve(number: number): Promise<Operation[]> {
+  async #resolve(number: number): Promise<WriteOperation[]> {
     invariant(this.flushing === undefined, 'One index batch is written at a time.')
     const layer = this.pending
     const logs = this.#freeze(layer)
@@ -247,7 +247,7 @@ export class LogIndex {
 }
 
 /** Excludes garbage rows. The sweeper writes them itself, so each step would otherwise enlarge the next one. */
-function isSweptLater({ type, key }: Operation): boolean {
+function isSweptLater({ type, key }: WriteOperation): boolean {
   return type === 'put' && key[0] !== INDEX_TAG.GARBAGE
 }
 
@@ -255,8 +255,8 @@ function newestOf(state: StateRecord | undefined): number {
   return state === undefined ? 1 : newestCheckpoint(state)
 }
 
-function batchRowDeletes(from: number, to: number): Operation[] {
-  const deletes: Operation[] = []
+function batchRowDeletes(from: number, to: number): WriteOperation[] {
+  const deletes: WriteOperation[] = []
   for (let number = from; number <= to; number++) deletes.push({ type: 'del', key: batchKey(number) })
   return deletes
 }

@@ -1,6 +1,6 @@
 import { repeated, struct, u64 } from '../../../base/codec/layout.ts'
 import { SLOT } from '../../paxos-codec.ts'
-import type { Operation } from '../key-value.ts'
+import type { WriteOperation } from '../key-value.ts'
 import { groupNumberOf, markKey, sealed } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'
 
@@ -12,8 +12,8 @@ const [encodeMarks, readMarks] = sealed(
 )
 
 /** Packs contiguous marks into rows. The key holds the first offset, and the record counts give the others. */
-export function markPuts(group: number, marks: readonly OffsetMark[]): readonly Operation[] {
-  const puts: Operation[] = []
+export function markPuts(group: number, marks: readonly OffsetMark[]): readonly WriteOperation[] {
+  const puts: WriteOperation[] = []
   for (let from = 0; from < marks.length;) {
     const row = rowFrom(marks, from)
     const key = markKey(group, row[0]!.baseOffset)

@@ -1,10 +1,10 @@
 import { invariant } from '../../../base/invariant.ts'
-import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
+import { operationBytes, type KeyValue, type WriteOperation } from '../key-value.ts'
 import type { StoreOptions, StoreTuning } from '../options.ts'
 
 /** One atomic change of the journal database. */
 export interface JournalItem {
-  readonly operations: readonly Operation[]
+  readonly operations: readonly WriteOperation[]
   readonly bytes: number
   /** False for deletions of garbage, which are simply repeated if a crash undoes them. */
   readonly needsSync: boolean
@@ -89,7 +89,7 @@ export class JournalWriter {
 
   /** Deletes garbage without a sync. */
   delete(keys: readonly Uint8Array[]): Promise<void> {
-    const operations = keys.map((key): Operation => ({ type: 'del', key }))
+    const operations = keys.map((key): WriteOperation => ({ type: 'del', key }))
     const bytes = operationBytes(operations)
     return new Promise((onDurable, onFailed) => {
       this.push({ operations, bytes, needsSync: false, lsn: 0, record: () => {}, onDurable, onFailed })

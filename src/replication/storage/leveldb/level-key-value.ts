@@ -1,5 +1,5 @@
 import { Level } from 'level'
-import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../key-value.ts'
+import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../key-value.ts'
 
 /** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
 type Database = Level<Uint8Array, Uint8Array> & {
@@ -55,7 +55,7 @@ export class LevelKeyValue implements KeyValue {
     this.#database = await openDatabase(this.#folder, this.#options)
   }
 
-  async batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void> {
+  async batch(operations: readonly WriteOperation[], options: { readonly sync: boolean }): Promise<void> {
     try {
       // Use a chained batch: the array form copies each operation several times and is four times slower.
       const batch = this.#database.batch()

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../../base/ids.ts'
-import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
+import { scanPages, type KeyValue, type WriteOperation } from '../key-value.ts'
 import {
   BASE_NUMBER,
   batchKey,
@@ -83,8 +83,8 @@ export async function readIndex(base: KeyValue, floorLsn: number): Promise<Found
 export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<void> {
   const key = batchKey(BASE_NUMBER)
   const { number } = found.trusted
-  const deletes = found.batchKeys.map((batch): Operation => ({ type: 'del', key: batch }))
-  const operations: Operation[] =
+  const deletes = found.batchKeys.map((batch): WriteOperation => ({ type: 'del', key: batch }))
+  const operations: WriteOperation[] =
     number === 0
       ? [...deletes, { type: 'del', key }]
       : [...deletes, { type: 'put', key, value: encodeBatchRow(key, { number, fromLsn: 0, toLsn: 0 }) }]

@@ -1,9 +1,9 @@
-import type { Claim } from '../port/groups.ts'
+import type { PartitionClaim } from '../port/groups.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { ShardState } from './shard-state.ts'
-import { sortedPartitions, type ConsumerGroup, type GroupMember, type GroupPartition } from './state.ts'
+import { sortedPartitions, type ConsumerGroup, type StoredMember, type GroupPartition } from './state.ts'
 
 const FORMER_INSTANCES_MAX = 4
 
@@ -80,7 +80,7 @@ export class GroupMembership {
   ): ResultOf<'commit'> {
     const partitions = this.#partitions
     const fenced = new Set<number>()
-    const claimed = (claim: Claim): GroupPartition | undefined => {
+    const claimed = (claim: PartitionClaim): GroupPartition | undefined => {
       const partition = this.owned(group, member, claim)
       if (partition === undefined) fenced.add(claim.partition)
       return partition
@@ -115,7 +115,7 @@ export class GroupMembership {
   }
 
   /** Undefined if the claim is stale. */
-  owned(group: ConsumerGroup, member: string, claim: Claim): GroupPartition | undefined {
+  owned(group: ConsumerGroup, member: string, claim: PartitionClaim): GroupPartition | undefined {
     const partition = group.partitions[claim.partition]
     return partition?.owner === member && partition.fence === claim.fence ? partition : undefined
   }
@@ -198,7 +198,7 @@ function rebalance(group: ConsumerGroup, partitions: OrderedPartitions, releaseB
 }
 
 /** The larger quotas come first. They go to the members that can fill them without a move. */
-function sharesOf({ members, partitions }: ConsumerGroup): { member: GroupMember; quota: number }[] {
+function sharesOf({ members, partitions }: ConsumerGroup): { member: StoredMember; quota: number }[] {
   const staying = [...members.values()].filter(({ isDraining }) => !isDraining)
   const draining = [...members.values()].filter(({ isDraining }) => isDraining)
   const base = Math.floor(partitions.length / staying.length)

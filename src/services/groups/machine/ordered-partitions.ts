@@ -10,7 +10,7 @@ import {
 } from './policy.ts'
 import type { RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
-import type { ConsumerGroup, GroupMember, GroupPartition } from './state.ts'
+import type { ConsumerGroup, StoredMember, GroupPartition } from './state.ts'
 import type { FenceCause } from './views.ts'
 
 /** The position, the fence and the holder of an ordered partition. Members and deliveries both use these steps. */
@@ -36,7 +36,7 @@ export class OrderedPartitions {
     this.#saveAndNotify(partition)
   }
 
-  assign(partition: GroupPartition, member: GroupMember): void {
+  assign(partition: GroupPartition, member: StoredMember): void {
     partition.owner = member.name
     member.partitions.add(partition)
     partition.group.counters.moves++

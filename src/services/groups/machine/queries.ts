@@ -1,6 +1,6 @@
 // Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
 import { termsOf } from '../port/settings.ts'
-import type { GroupInfo, GroupStatus, MemberStatus, ParkedRecord } from '../port/status.ts'
+import type { GroupInfo, GroupStatus, GroupMemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
 import type { MemberView, GroupPartitionView } from './views.ts'
@@ -47,7 +47,7 @@ export function memberView(
 }
 
 /** The oldest member comes first. */
-export function memberPartitions(group: ConsumerGroup): Omit<MemberStatus, 'leased' | 'heardMs'>[] {
+export function memberPartitions(group: ConsumerGroup): Omit<GroupMemberStatus, 'leased' | 'heardMs'>[] {
   return [...group.members.values()]
     .sort((a, b) => a.id - b.id)
     .map((member) => ({

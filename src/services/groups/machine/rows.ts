@@ -12,7 +12,7 @@ import {
   type Delivery,
   type Entity,
   type ConsumerGroup,
-  type GroupMember,
+  type StoredMember,
   type GroupPartition,
 } from './state.ts'
 
@@ -34,7 +34,7 @@ const FIELDS = {
   shard: ['now', 'serial'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
     'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof ConsumerGroup)[],
-  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof GroupMember)[],
+  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof GroupPartition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
@@ -186,7 +186,7 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
     }
     case PREFIX.member:
       return state.addMember({
-        ...unpack<GroupMember>(values, FIELDS.member),
+        ...unpack<StoredMember>(values, FIELDS.member),
         kind: 'member',
         group,
         partitions: new Set(),

@@ -8,7 +8,7 @@ import {
   type Delivery,
   type Entity,
   type ConsumerGroup,
-  type GroupMember,
+  type StoredMember,
   type GroupPartition,
 } from './state.ts'
 
@@ -94,13 +94,13 @@ export class ShardState {
     for (const partition of added) this.save(partition)
   }
 
-  addMember(member: GroupMember): void {
+  addMember(member: StoredMember): void {
     member.group.members.set(member.name, member)
     this.totals.members++
     this.save(member)
   }
 
-  removeMember(member: GroupMember): void {
+  removeMember(member: StoredMember): void {
     member.group.members.delete(member.name)
     this.totals.members--
     this.#markDirty(member, false)

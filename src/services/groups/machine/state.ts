@@ -36,7 +36,7 @@ export interface ConsumerGroup {
 
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
-  readonly members: Map<string, GroupMember>
+  readonly members: Map<string, StoredMember>
   /** By request. */
   readonly deliveries: Map<string, Delivery>
   open: number
@@ -99,7 +99,7 @@ export interface Backlog {
   wasCut: boolean
 }
 
-export interface GroupMember {
+export interface StoredMember {
   readonly kind: 'member'
   readonly group: ConsumerGroup
   /** A serial number, so it also orders members by age. */
@@ -134,7 +134,7 @@ export interface Delivery {
 }
 
 /** Each has a row of its own. */
-export type Entity = ConsumerGroup | GroupPartition | GroupMember | Delivery | Backlog
+export type Entity = ConsumerGroup | GroupPartition | StoredMember | Delivery | Backlog
 
 export function newGroup(
   fields: Pick<ConsumerGroup, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
@@ -200,6 +200,6 @@ export function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T
   return [...map.values()].sort((a, b) => a.id - b.id)
 }
 
-export function sortedPartitions(member: GroupMember): GroupPartition[] {
+export function sortedPartitions(member: StoredMember): GroupPartition[] {
   return [...member.partitions].sort((a, b) => a.index - b.index)
 }

@@ -2,7 +2,7 @@ import type { Timer, Timers } from '../../../base/time/clock.ts'
 import {
   claimOf,
   type Assignment,
-  type Claim,
+  type PartitionClaim,
   type MemberCommit,
   type MemberListener,
 } from '../port/groups.ts'
@@ -20,10 +20,10 @@ interface Parts {
   sourceOf(owned: OwnedPartition): string
   /** The coordinator's replies are overdue, so a deadline that passes here may not have passed there. */
   isCutOff(): boolean
-  release(claims: readonly Claim[]): void
+  release(claims: readonly PartitionClaim[]): void
 }
 
-interface Held extends Claim {
+interface Held extends PartitionClaim {
   /** Infinity unless the client was asked to release the partition. */
   releaseByMs: number
   /** The deadline in shard time from which `releaseByMs` was converted. */
@@ -86,7 +86,7 @@ export class HeldPartitions {
     const nowMs = parts.clock.nowMs()
     const assigned: Assignment[] = []
     const revoking: Held[] = []
-    const unused: Claim[] = []
+    const unused: PartitionClaim[] = []
     for (const own of owned) {
       const { partition, fence, nextOffset, attempt, isolateBelow } = own
       const releaseByMs = viewedAtMs + SAFE_SHARE * (own.releaseInMs ?? Infinity)
@@ -140,7 +140,7 @@ export class HeldPartitions {
   }
 
   #revoke(reasonOf: (held: Held) => Reason | undefined): void {
-    const byReason = new Map<Reason, Claim[]>()
+    const byReason = new Map<Reason, PartitionClaim[]>()
     for (const held of this.#held.values()) {
       const reason = reasonOf(held)
       if (reason === undefined) continue

@@ -190,17 +190,17 @@ export interface Settled {
 }
 
 /** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */
-export interface Claim {
+export interface PartitionClaim {
   readonly partition: number
   readonly fence: number
 }
 
 /** Drops all other fields, which must not reach a frame or a command. */
-export function claimOf({ partition, fence }: Claim): Claim {
+export function claimOf({ partition, fence }: PartitionClaim): PartitionClaim {
   return { partition, fence }
 }
 
-export interface Assignment extends Claim, GroupPosition {
+export interface Assignment extends PartitionClaim, GroupPosition {
   /** A valid Producer-Id for the outputs of this group and partition. Only a seek changes it. */
   readonly source: string
   /** The attempt of the record at `nextOffset`, from 1. */
@@ -221,8 +221,8 @@ export interface MemberListener {
   /** With an unchanged fence, this cancels `revoking`. A new fence always follows `revoked`. */
   assigned(assignments: readonly Assignment[]): void
   /** The member must finish its records and release the partitions within `inMs`. */
-  revoking(claims: readonly Claim[], inMs: number): void
-  revoked(claims: readonly Claim[], reason: (typeof REVOKE_REASONS)[number]): void
+  revoking(claims: readonly PartitionClaim[], inMs: number): void
+  revoked(claims: readonly PartitionClaim[], reason: (typeof REVOKE_REASONS)[number]): void
   configured(state: LeaseTerms & { readonly paused: boolean }): void
   /** 'member-fenced', 'group-not-found' and 'topic-deleted' are final. After other errors the client can join again. */
   ended(error: Error): void
@@ -230,14 +230,14 @@ export interface MemberListener {
 
 export interface MemberCommit {
   /** `logStart` is set if the reader skipped trimmed records, which then count as lost. */
-  readonly positions?: readonly (Claim & GroupPosition & { readonly logStart?: number })[]
+  readonly positions?: readonly (PartitionClaim & GroupPosition & { readonly logStart?: number })[]
   /** Commits everything before the record, and restarts the partition there. With `isReleased`, no attempt is counted. */
-  readonly failed?: readonly (Claim & RecordId & Failure & { readonly isReleased?: boolean })[]
-  readonly release?: readonly Claim[]
+  readonly failed?: readonly (PartitionClaim & RecordId & Failure & { readonly isReleased?: boolean })[]
+  readonly release?: readonly PartitionClaim[]
   /** The member is still working on these partitions, so it gets another lease to release them. */
-  readonly extend?: readonly Claim[]
+  readonly extend?: readonly PartitionClaim[]
   /** The client has fallen silent with records of these partitions. Unless it returns, that counts as an attempt. */
-  readonly silent?: readonly (Claim & Silence)[]
+  readonly silent?: readonly (PartitionClaim & Silence)[]
 }
 
 /** What a member held when it fell silent. */

@@ -120,11 +120,11 @@ export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSum
   readonly open: number
   /** Records that were trimmed before they were acknowledged. */
   readonly lost: number
-  readonly members: readonly MemberStatus[]
+  readonly members: readonly GroupMemberStatus[]
   readonly partitions: readonly GroupPartitionStatus[]
 }
 
-export interface MemberStatus {
+export interface GroupMemberStatus {
   readonly member: string
   readonly partitions: readonly number[]
   /** Records that the member had received but not acknowledged when it was last heard. */

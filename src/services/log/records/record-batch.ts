@@ -5,9 +5,9 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { CommittedBatch, Idempotency, LogPlace, RecordDraft, StoredRecord } from '../port/record.ts'
 import {
-  checkEncoding,
+  checkRecordEncoding,
   hasHeaders,
-  readRecord,
+  readStoredRecord,
   readUint53,
   recordLength,
   requireForm,
@@ -290,7 +290,7 @@ function eachRecord(
 export function checkBatch(body: Uint8Array): BatchHeader {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
-  eachRecord(bytes, header, (start, end) => checkEncoding(bytes, start, end))
+  eachRecord(bytes, header, (start, end) => checkRecordEncoding(bytes, start, end))
   return header
 }
 
@@ -308,7 +308,7 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
     }
   }
   eachRecord(bytes, header, (start, end) => {
-    if (hasHeaders(bytes, start)) checkEncoding(bytes, start, end, foldName)
+    if (hasHeaders(bytes, start)) checkRecordEncoding(bytes, start, end, foldName)
   })
   return crc32((folded ?? bytes).subarray(header.contentStart))
 }
@@ -320,7 +320,7 @@ export function decodeRecords(body: Uint8Array, baseOffset: number): StoredRecor
   const records: StoredRecord[] = []
   const { appendedAtMs } = header
   eachRecord(bytes, header, (start, end, index) => {
-    records.push(readRecord(bytes, { start, end, offset: baseOffset + index, appendedAtMs }))
+    records.push(readStoredRecord(bytes, { start, end, offset: baseOffset + index, appendedAtMs }))
   })
   return records
 }

@@ -11,7 +11,7 @@ import { SynodError } from '../../../base/errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
-export const KEY_BYTES_MAX = 64 * 1024
+export const STORED_KEY_BYTES_MAX = 64 * 1024
 export const HEADERS_PER_RECORD_MAX = 128
 export const HEADER_NAME_BYTES_MAX = 256
 export const HEADER_VALUE_BYTES_MAX = 32 * 1024
@@ -69,7 +69,7 @@ export function recordLength(record: RecordDraft): number {
     }
     length += 8
   }
-  if (record.key !== undefined) length += 4 + boundedLength(record.key, 'key', KEY_BYTES_MAX)
+  if (record.key !== undefined) length += 4 + boundedLength(record.key, 'key', STORED_KEY_BYTES_MAX)
   if (record.contentType !== undefined) {
     length += 2 + boundedLength(record.contentType, 'content type', CONTENT_TYPE_BYTES_MAX)
   }
@@ -173,7 +173,7 @@ class RecordReader {
 
   keyLength(): number {
     const length = this.#bytes.readUInt32BE(this.take(4))
-    requireForm(length <= KEY_BYTES_MAX, 'A key exceeds its limit.')
+    requireForm(length <= STORED_KEY_BYTES_MAX, 'A key exceeds its limit.')
     return length
   }
 
@@ -191,8 +191,8 @@ class RecordReader {
   }
 }
 
-/** Throws `MalformedBatchError` unless `readRecord` would succeed on these bytes. Allocates no strings. */
-export function checkEncoding(
+/** Throws `MalformedBatchError` unless `readStoredRecord` would succeed on these bytes. Allocates no strings. */
+export function checkRecordEncoding(
   bytes: Buffer,
   start: number,
   end: number,
@@ -224,7 +224,7 @@ function checkValueLength(flags: number, length: number): void {
 }
 
 /** Decodes one record. Its value is a view into `bytes`. `appendedAtMs` is the default for its timestamp. */
-export function readRecord(
+export function readStoredRecord(
   bytes: Buffer,
   position: {
     readonly start: number

@@ -77,7 +77,7 @@ export function addRun(counts: number[], first: number, run: Pick<RateRun, 'firs
  * Records per second over the previous interval and the current one, which is 5 to 10 seconds. A record therefore counts
  * as soon as it is stored.
  */
-export function currentRate(runs: readonly Pick<RateRun, 'first' | 'counts'>[], nowMs: number): number {
+export function latestRate(runs: readonly Pick<RateRun, 'first' | 'counts'>[], nowMs: number): number {
   if (runs.length === 0) return 0
   const first = intervalAt(nowMs) - 1
   const counts: [number, number] = [0, 0]

@@ -2,13 +2,13 @@ import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from 
 import { invariant } from '../../../base/invariant.ts'
 import { majority } from '../../../base/majority.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
-import type { GroupState } from '../../../replication/routing/inspect.ts'
+import type { PaxosGroupState } from '../../../replication/routing/inspect.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import type { CommandOf } from '../machine/commands.ts'
 import { storeOnRecord } from '../placement/placement-change.ts'
 
 /** Whether the leader reports this learner as in sync. */
-export function isCaughtUp(state: GroupState, broker: BrokerId): boolean {
+export function isCaughtUp(state: PaxosGroupState, broker: BrokerId): boolean {
   return state.replicas.some(
     (replica) => replica.broker === broker && replica.state === 'learner' && replica.inSync,
   )
@@ -56,7 +56,11 @@ export function isExplicitMove(
 }
 
 /** The command that records the configuration in which the leader was elected. */
-export function recordOf(group: GroupId, state: GroupState, atMs: number): CommandOf<'recordConfiguration'> {
+export function recordOf(
+  group: GroupId,
+  state: PaxosGroupState,
+  atMs: number,
+): CommandOf<'recordConfiguration'> {
   const { configuration: number, voters } = state
   const replicas = voters.map(({ broker }) => broker)
   const stores = voters.map(({ store }) => store)

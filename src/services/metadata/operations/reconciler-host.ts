@@ -4,7 +4,7 @@ import type { GroupAdmin } from '../../../replication/routing/group-admin.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
 import { SynodError, type ErrorCode } from '../../../base/errors.ts'
-import type { GroupState, Inspector } from '../../../replication/routing/inspect.ts'
+import type { PaxosGroupState, Inspector } from '../../../replication/routing/inspect.ts'
 import type { RoutedGroup } from '../../../replication/routing/router.ts'
 import type { MetadataCommand } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
@@ -58,7 +58,7 @@ export function startAutomatic({ metadataGroup, newId, wallMs }: ReconcilerHost,
   })
 }
 
-type Step = (placement: PartitionPlacement, state: GroupState, routed: RoutedGroup) => Promise<void>
+type Step = (placement: PartitionPlacement, state: PaxosGroupState, routed: RoutedGroup) => Promise<void>
 
 /** Polls the leaders of a bounded number of partitions per round. A failing partition does not block the others. */
 export class PartitionPoller {

@@ -5,7 +5,7 @@ import {
   JournalWriter,
   type JournalItem,
 } from '../../../../src/replication/storage/journal/journal-writer.ts'
-import type { Operation } from '../../../../src/replication/storage/key-value.ts'
+import type { WriteOperation } from '../../../../src/replication/storage/key-value.ts'
 import { recordKey } from '../../../../src/replication/storage/keys.ts'
 import { MemoryKeyValue } from '../../../../src/replication/storage/memory-key-value.ts'
 import { memoryDisk } from '../../../../src/replication/storage/memory-log-store.ts'
@@ -132,7 +132,7 @@ test('reports how long each sync took', async () => {
     onIdle: () => {},
     fail: assert.fail,
   })
-  const put: Operation = { type: 'put', key: recordKey(1), value: Buffer.from('v') }
+  const put: WriteOperation = { type: 'put', key: recordKey(1), value: Buffer.from('v') }
   const item: JournalItem = {
     operations: [put],
     bytes: 10,
@@ -148,6 +148,6 @@ test('reports how long each sync took', async () => {
   assert.deepEqual(infos, [{ durationMs: 7, writeCount: 2, bytes: 20 }])
 })
 
-function valueBytes(operation: Operation): number {
+function valueBytes(operation: WriteOperation): number {
   return operation.type === 'put' ? operation.value.length : 0
 }

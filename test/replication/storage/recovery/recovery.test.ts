@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import type { KeyValue, Operation } from '../../../../src/replication/storage/key-value.ts'
+import type { KeyValue, WriteOperation } from '../../../../src/replication/storage/key-value.ts'
 import {
   FLOOR_KEY,
   garbageKey,
@@ -63,7 +63,7 @@ const damaged = (pattern: RegExp) => (error: unknown) => {
   return true
 }
 
-async function change(database: KeyValue, ...operations: Operation[]): Promise<void> {
+async function change(database: KeyValue, ...operations: WriteOperation[]): Promise<void> {
   await database.batch(operations, { sync: true })
 }
 

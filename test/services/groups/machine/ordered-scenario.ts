@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { Lease, MemberInstance } from '../../../../src/services/groups/machine/commands.ts'
 import { recordsInRuns } from '../../../../src/services/groups/machine/runs.ts'
-import type { Claim } from '../../../../src/services/groups/port/groups.ts'
+import type { PartitionClaim } from '../../../../src/services/groups/port/groups.ts'
 import { pluck } from '../../../support/lists.ts'
 import type { Random } from '../../../support/random.ts'
 import { NaivePartition } from './naive-partition.ts'
@@ -18,7 +18,7 @@ export class OrderedScenario {
   /** Each member gets a response to a heartbeat after every entry, and relies on the longest lease that it was given. */
   readonly #members = new Map<string, { instance: string; leaseEndsAt: number; isDraining?: true }>()
   readonly #instances: MemberInstance[] = []
-  readonly #claims: (Claim & { member: string })[] = []
+  readonly #claims: (PartitionClaim & { member: string })[] = []
   readonly #leases: Lease[] = []
   readonly #memberShare: number
   #views = '[]'

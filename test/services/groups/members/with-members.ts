@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import type { SynodError } from '../../../../src/base/errors.ts'
 import type {
   Assignment,
-  Claim,
+  PartitionClaim,
   GroupChange,
   GroupMember,
   MemberCommit,
@@ -29,7 +29,7 @@ export class Client implements MemberListener {
     this.#others = others
   }
 
-  claim(partition = 0): Claim {
+  claim(partition = 0): PartitionClaim {
     return { partition, fence: this.held.get(partition)!.fence }
   }
 
@@ -44,11 +44,11 @@ export class Client implements MemberListener {
     }
   }
 
-  revoking(claims: readonly Claim[]): void {
+  revoking(claims: readonly PartitionClaim[]): void {
     for (const { partition } of claims) this.events.push(`revoking ${partition}`)
   }
 
-  revoked(claims: readonly Claim[], reason: string): void {
+  revoked(claims: readonly PartitionClaim[], reason: string): void {
     for (const { partition, fence } of claims) {
       this.held.delete(partition)
       this.#revokedFences.add(fence)

@@ -25,7 +25,7 @@ import {
   HEADER_NAME_BYTES_MAX,
   HEADER_VALUE_BYTES_MAX,
   HEADERS_PER_RECORD_MAX,
-  KEY_BYTES_MAX,
+  STORED_KEY_BYTES_MAX,
   MalformedBatchError,
   VALUE_BYTES_MAX,
 } from '../../../../src/services/log/records/record-codec.ts'
@@ -277,7 +277,7 @@ test('each part of a record passes at its bound and is rejected beyond it', () =
       }),
     )
   const bounds: [number, (length: number) => Partial<RecordDraft>][] = [
-    [KEY_BYTES_MAX, (length) => ({ key: 'k'.repeat(length) })],
+    [STORED_KEY_BYTES_MAX, (length) => ({ key: 'k'.repeat(length) })],
     [CONTENT_TYPE_BYTES_MAX, (length) => ({ contentType: 't'.repeat(length) })],
     [HEADERS_PER_RECORD_MAX, (length) => ({ headers: Array.from({ length }, () => ['n', 'v'] as const) })],
     [HEADER_NAME_BYTES_MAX, (length) => ({ headers: [['n'.repeat(length), '']] })],

@@ -10,7 +10,7 @@ import {
   OperationReconciler,
 } from '../../../../src/services/metadata/operations/operation-reconciler.ts'
 import { holdersOf } from '../../../../src/services/metadata/placement/placement-change.ts'
-import type { GroupState } from '../../../../src/replication/routing/inspect.ts'
+import type { PaxosGroupState } from '../../../../src/replication/routing/inspect.ts'
 import { turns, VirtualClock } from '../../../support/virtual-clock.ts'
 import { brokerInfo, commandAt, createTopic, formed } from '../command-arbitrary.ts'
 
@@ -116,7 +116,7 @@ class FakeCluster {
     return `${state} ${stepsDone}/${stepsTotal}`
   }
 
-  #state(group: GroupId): GroupState | undefined {
+  #state(group: GroupId): PaxosGroupState | undefined {
     const { configuration, voters } = this.groups.get(group)!
     const alive = voters.filter(({ broker }) => !this.dead.has(broker))
     if (alive.length * 2 <= voters.length) return undefined
@@ -132,7 +132,7 @@ class FakeCluster {
       state: 'learner' as const,
     }))
     const about = { isElected: true, role: 'leader', leader: alive[0]!.broker }
-    return { ...about, configuration, voters, replicas } as unknown as GroupState
+    return { ...about, configuration, voters, replicas } as unknown as PaxosGroupState
   }
 
   async reconfigure(group: GroupId, voters: readonly Replica[], after: number): Promise<void> {

@@ -10,7 +10,7 @@ import {
   type JournalItem,
 } from '../../../../src/replication/storage/journal/journal-writer.ts'
 import { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
-import type { Operation } from '../../../../src/replication/storage/key-value.ts'
+import type { WriteOperation } from '../../../../src/replication/storage/key-value.ts'
 import {
   BASE_NUMBER,
   batchKey,
@@ -71,7 +71,7 @@ export function collectNewestStates(): () => void {
 }
 
 /** Drops the write of the journal's floor, but keeps the deletions. */
-export function withoutFloor(operations: readonly Operation[]): readonly Operation[] {
+export function withoutFloor(operations: readonly WriteOperation[]): readonly WriteOperation[] {
   return operations.filter((operation) => Buffer.compare(operation.key, FLOOR_KEY) !== 0)
 }
 

@@ -1,4 +1,8 @@
-import type { Assignment, Claim, MemberListener } from '../../../../src/services/groups/port/groups.ts'
+import type {
+  Assignment,
+  PartitionClaim,
+  MemberListener,
+} from '../../../../src/services/groups/port/groups.ts'
 import type { SimulatedBroker } from '../../brokers/broker/broker.ts'
 import { rejectionOf } from '../../brokers/broker/connection.ts'
 import type { TestedGroup } from '../tested-group.ts'
@@ -43,19 +47,29 @@ export class MemberConnection implements MemberListener {
 
   /** Returns whether the connection is still open. */
   poll(): boolean {
-    if (this.isBrokerAlive && this.broker.machine.pausedForMs === undefined) this.#runningAtMs = this.#caller.nowMs
+    if (this.isBrokerAlive && this.broker.machine.pausedForMs === undefined)
+      this.#runningAtMs = this.#caller.nowMs
     return this.isBrokerAlive && !this.#isClosed
   }
 
   /** The client stops working on the partition. */
-  drop({ partition, fence }: Claim): void {
+  drop({ partition, fence }: PartitionClaim): void {
     const owned = this.owned.get(partition)
     if (owned?.fence !== fence) return
     this.owned.delete(partition)
     // A removal by an administrator overrides the lease.
-    const removal = this.#group.removals.find(({ member, atMs }) => member === this.name && atMs >= this.openedMs)
+    const removal = this.#group.removals.find(
+      ({ member, atMs }) => member === this.name && atMs >= this.openedMs,
+    )
     const endMs = Math.min(this.#runningAtMs, removal?.atMs ?? Infinity)
-    this.#group.history.push({ type: 'own', client: this.name, partition, source: owned.source, startMs: owned.sinceMs, endMs })
+    this.#group.history.push({
+      type: 'own',
+      client: this.name,
+      partition,
+      source: owned.source,
+      startMs: owned.sinceMs,
+      endMs,
+    })
   }
 
   /** The client is gone, which the broker may not know yet. */
@@ -86,18 +100,25 @@ export class MemberConnection implements MemberListener {
         () => `${this.name} got partition ${partition} with fence ${fence} after ${JSON.stringify(last)}`,
       )
       this.#fences.set(partition, { fence, isRevoked: false })
-      this.#group.history.push({ type: 'position', partition, nextOffset, startMs: this.openedMs, endMs: nowMs })
-      if (last.isRevoked) this.owned.set(partition, { ...assignment, sinceMs: nowMs, position: nextOffset, isRevoking: false })
+      this.#group.history.push({
+        type: 'position',
+        partition,
+        nextOffset,
+        startMs: this.openedMs,
+        endMs: nowMs,
+      })
+      if (last.isRevoked)
+        this.owned.set(partition, { ...assignment, sinceMs: nowMs, position: nextOffset, isRevoking: false })
       else this.#setRevoking(assignment, false)
     }
   }
 
-  revoking(claims: readonly Claim[]): void {
+  revoking(claims: readonly PartitionClaim[]): void {
     this.#caller.note('revoking', claims)
     for (const claim of claims) this.#setRevoking(claim, true)
   }
 
-  revoked(claims: readonly Claim[], reason: string): void {
+  revoked(claims: readonly PartitionClaim[], reason: string): void {
     this.#caller.note(`revoked (${reason})`, claims)
     this.#caller.stage.injected.add(`revoked: ${reason}`)
     for (const claim of claims) {
@@ -121,7 +142,7 @@ export class MemberConnection implements MemberListener {
     this.close()
   }
 
-  #setRevoking({ partition }: Claim, isRevoking: boolean): void {
+  #setRevoking({ partition }: PartitionClaim, isRevoking: boolean): void {
     const owned = this.owned.get(partition)
     if (owned !== undefined) owned.isRevoking = isRevoking
   }

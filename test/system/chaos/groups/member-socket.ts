@@ -1,12 +1,12 @@
 import { WebSocket } from 'ws'
-import type { Assignment, Claim } from '../../../../src/services/groups/port/groups.ts'
+import type { Assignment, PartitionClaim } from '../../../../src/services/groups/port/groups.ts'
 import type { Job } from './consumer.ts'
 import { LEASE_MS } from './plan.ts'
 
 export type MemberFrame =
   | { readonly type: 'subscribed'; readonly member: string }
   | { readonly type: 'assigned'; readonly partitions: readonly Assignment[] }
-  | { readonly type: 'revoking' | 'revoked'; readonly partitions: readonly Claim[] }
+  | { readonly type: 'revoking' | 'revoked'; readonly partitions: readonly PartitionClaim[] }
   | {
       readonly type: 'records'
       readonly fence: number

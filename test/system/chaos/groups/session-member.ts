@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Assignment, Claim } from '../../../../src/services/groups/port/groups.ts'
+import type { Assignment, PartitionClaim } from '../../../../src/services/groups/port/groups.ts'
 import { showPlace } from '../../../support/history/observed-log.ts'
 import { isUnexpected } from '../load/sending.ts'
 import { RETRY_PAUSE_MS } from './caller.ts'
@@ -112,14 +112,14 @@ class MemberSession {
     })
   }
 
-  #revoking(claim: Claim): void {
+  #revoking(claim: PartitionClaim): void {
     const held = this.#held(claim, 'revoking')
     if (held === undefined) return
     held.isRevoking = true
     held.tail = held.tail.then(() => this.#release(held))
   }
 
-  #revoked(claim: Claim): void {
+  #revoked(claim: PartitionClaim): void {
     const held = this.#held(claim, 'revoked')
     if (held === undefined) return
     end(held)
@@ -131,7 +131,7 @@ class MemberSession {
     this.#socket.send({ type: 'release', partitions: [{ partition: held.partition, fence: held.fence }] })
   }
 
-  #enqueue(job: Omit<Job, 'source'> & Claim): void {
+  #enqueue(job: Omit<Job, 'source'> & PartitionClaim): void {
     const held = this.#held(job, 'records')
     if (held === undefined) return
     const receivedMs = performance.now()
@@ -188,7 +188,7 @@ class MemberSession {
     return false
   }
 
-  #held({ partition, fence }: Claim, frameType: string): Held | undefined {
+  #held({ partition, fence }: PartitionClaim, frameType: string): Held | undefined {
     const held = this.#current.get(partition)
     if (held?.fence === fence) return held
     this.#wrong(`'${frameType}' for fence ${fence} of partition ${partition}, which it does not have`)

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import {
   claimOf,
   type Assignment,
-  type Claim,
+  type PartitionClaim,
   type GroupMember,
   type MemberCommit,
   type MemberListener,
@@ -99,7 +99,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     const lost: RecordId[] = []
     const accepted: RecordId[] = []
     /** Adds the current fence to an item, or drops it if the client has no claim to the record at `offset`. */
-    const fenced = <Item extends FencedPartition>(item: Item, offset: number): (Item & Claim)[] => {
+    const fenced = <Item extends FencedPartition>(item: Item, offset: number): (Item & PartitionClaim)[] => {
       const record = { partition: item.partition, offset }
       const owned = this.#find(item)
       // An ack without a fence may date from before a seek. It must not commit records that were not sent since.
@@ -170,7 +170,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     this.#setState(assignments, 'reading')
   }
 
-  revoking(claims: readonly Claim[], inMs: number): void {
+  revoking(claims: readonly PartitionClaim[], inMs: number): void {
     this.#setState(claims, 'revoking')
     this.#context.report({
       type: 'revoking',
@@ -180,7 +180,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     this.#advance(claims)
   }
 
-  revoked(claims: readonly Claim[], reason: Parameters<MemberListener['revoked']>[1]): void {
+  revoked(claims: readonly PartitionClaim[], reason: Parameters<MemberListener['revoked']>[1]): void {
     this.#setState(claims, 'released')
     for (const { assignment } of this.#findAll(claims)) this.#owned.delete(assignment.partition)
     this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
@@ -205,7 +205,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     return claims.flatMap((claim) => this.#find(claim) ?? [])
   }
 
-  #setState(claims: readonly Claim[], state: OwnedPartition['state']): void {
+  #setState(claims: readonly PartitionClaim[], state: OwnedPartition['state']): void {
     const changed = this.#findAll(claims).filter((owned) => owned.state !== 'released')
     for (const owned of changed) owned.state = state
     if (changed.length > 0) this.#updateReader()
@@ -217,7 +217,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     this.#reader.read([...this.#owned.values()].filter(isRead))
   }
 
-  #claimsIn(state: OwnedPartition['state']): Claim[] {
+  #claimsIn(state: OwnedPartition['state']): PartitionClaim[] {
     return [...this.#owned.values()]
       .filter((owned) => owned.state === state)
       .map(({ assignment }) => claimOf(assignment))
@@ -278,9 +278,9 @@ export class OrderedConsumer implements Consumer, MemberListener {
   }
 
   /** Takes the steps that only waited for earlier records to be acknowledged. */
-  #advance(claims: readonly Claim[]): void {
+  #advance(claims: readonly PartitionClaim[]): void {
     const { isAutoAck, fail } = this.#context
-    const release: Claim[] = []
+    const release: PartitionClaim[] = []
     for (const owned of this.#findAll(claims)) {
       const { assignment, state, gap, ackedOffset, sentOffset } = owned
       if (gap !== undefined && ackedOffset >= gap.fromOffset) {
