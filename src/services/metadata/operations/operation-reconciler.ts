@@ -12,7 +12,13 @@ import {
   type PlannedChange,
 } from './operation-plan.ts'
 import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
-import { PartitionPoller, retryNextRound, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
+import {
+  endOperation,
+  PartitionPoller,
+  retryNextRound,
+  startAutomatic,
+  type ReconcilerHost,
+} from './reconciler-host.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { REPLICATION_FACTOR_LEVEL } from '../machine/commands/definition.ts'
@@ -148,7 +154,7 @@ export class OperationReconciler {
   }
 
   async #advance(operation: Operation): Promise<void> {
-    const { metadata, metadataGroup, wallMs } = this.#host
+    const { metadata } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
     // The broker that runs an unsafe recovery sends all its commands.
@@ -163,20 +169,14 @@ export class OperationReconciler {
     if (subject.kind === 'move-replicas') {
       if (metadata.partition(subject.group)?.placement.change?.operation === id) return
       const problem = `Topic '${subject.topic}' was deleted.`
-      await metadataGroup.submit({
-        kind: 'endOperation',
-        operation: id,
-        state: 'failed',
-        problem,
-        atMs: wallMs(),
-      })
+      await endOperation(this.#host, id, problem)
       return
     }
     if (subject.kind === 'remove-broker' && subject.isForced) await this.#cancelMovesTo(subject.broker)
     if (metadata.load(subject.broker).replicaCount === 0) {
       const isVoter = this.#host.metadataGroup.voterReplicas.some(({ broker }) => broker === subject.broker)
       if (subject.kind === 'remove-broker' && isVoter) return
-      await metadataGroup.submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+      await endOperation(this.#host, id)
       this.#host.logger.info(
         { operation: id, kind: subject.kind, subject: subject.broker },
         'Finished an operation.',
@@ -188,13 +188,7 @@ export class OperationReconciler {
     await this.#begin(id, planned)
     if (planned.length > 0 || this.#isMoving(id) || !isStuck(subject, snapshot)) return
     const problem = `No other broker can hold the replicas that are left on broker ${subject.broker}.`
-    await metadataGroup.submit({
-      kind: 'endOperation',
-      operation: id,
-      state: 'failed',
-      problem,
-      atMs: wallMs(),
-    })
+    await endOperation(this.#host, id, problem)
   }
 
   /** Begins the next moves of a plan, and ends the operation when the plan has none left. */
@@ -202,13 +196,13 @@ export class OperationReconciler {
     { id, subject }: Operation,
     plan: (snapshot: PlanningSnapshot, countMax: number) => PlannedChange[],
   ): Promise<void> {
-    const { metadataGroup, wallMs, logger } = this.#host
+    const { logger } = this.#host
     const snapshot = this.#snapshot()
     const countMax = this.#freeMoves(snapshot)
     if (countMax === 0) return
     const planned = plan(snapshot, countMax)
     if (planned.length > 0 || this.#isMoving(id)) return this.#begin(id, planned)
-    await metadataGroup.submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+    await endOperation(this.#host, id)
     logger.info({ operation: id, kind: subject.kind }, 'Finished an operation.')
   }
 

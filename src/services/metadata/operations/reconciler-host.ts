@@ -58,6 +58,12 @@ export function startAutomatic({ metadataGroup, newId, wallMs }: ReconcilerHost,
   })
 }
 
+/** The operation is done, or has failed because of `problem`. */
+export function endOperation({ metadataGroup, wallMs }: ReconcilerHost, operation: string, problem?: string) {
+  const state = problem === undefined ? 'done' : 'failed'
+  return metadataGroup.submit({ kind: 'endOperation', operation, state, problem, atMs: wallMs() })
+}
+
 type Step = (placement: PartitionPlacement, state: PaxosGroupState, routed: RoutedGroup) => Promise<void>
 
 /** Polls the leaders of a bounded number of partitions per round. A failing partition does not block the others. */

@@ -1,5 +1,5 @@
 import { storeId, type Replica as ReplicaId } from '../../../base/ids.ts'
-import { PartitionPoller, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
+import { endOperation, PartitionPoller, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
 import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
 import { isReplacement, onOtherStores, type ReplaceOperation } from '../machine/store-replacement.ts'
 
@@ -33,7 +33,7 @@ export class StoreReplacer {
   }
 
   async advance(operation: ReplaceOperation): Promise<void> {
-    const { metadata, metadataGroup, admin, peers, wallMs, logger } = this.#host
+    const { metadata, metadataGroup, admin, peers, logger } = this.#host
     const { broker, store } = operation.subject
     const member = metadata.broker(broker)
     if (member === undefined) return
@@ -49,12 +49,7 @@ export class StoreReplacer {
       (voter) => voter.broker === broker && voter.store !== store,
     )
     if (left.length > 0 || isOtherVoting) return
-    await metadataGroup.submit({
-      kind: 'endOperation',
-      operation: operation.id,
-      state: 'done',
-      atMs: wallMs(),
-    })
+    await endOperation(this.#host, operation.id)
     logger.info({ broker, store }, 'Replaced the lost store of a broker. It votes in all its groups again.')
   }
 
