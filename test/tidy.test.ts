@@ -13,6 +13,7 @@ const DESIGNED = [
   'services/log',
   'services/metadata',
   'api/http',
+  'cli',
 ]
 
 function filesBelow(folder: string, ending: string): string[] {

@@ -147,3 +147,25 @@ test('text and binary records have bytes; JSON records and tombstones do not', (
   assert.equal(bytesOf(tombstone), undefined)
   assert.equal(bytesOf({ ...tombstone, value: 1 }), undefined)
 })
+
+test('a stream gives the source text of each record, and is given up when it falls silent while following', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] })
+  const line = '{"partition":0,"offset":0,"value":12345678901234567890}'
+  const body = new ReadableStream<Uint8Array>({
+    start: (controller) => controller.enqueue(new TextEncoder().encode(`\n${line}\n`)),
+  })
+  const client = createSynodClient([URL_OF_NOBODY, 'http://next'], { fetch: () => Promise.resolve(new Response(body)) })
+  const groups = client.streamLines('t', { follow: true })
+  assert.deepEqual((await groups.next()).value, [{ record: JSON.parse(line), line }])
+  const silence = groups.next()
+  await new Promise((resolve) => setImmediate(resolve))
+  t.mock.timers.tick(45_000)
+  await assert.rejects(silence, NoResponse)
+  assert.equal(client.url, 'http://next')
+})
+
+test('send refuses a request for another host, which would get the credentials', async () => {
+  const client = createSynodClient('http://broker:8080', { key: 'secret', fetch: () => assert.fail('It was sent.') })
+  for (const url of ['http://other:8080/v1/topics', 'http://broker:8081/v1/topics'])
+    await assert.rejects(client.send(new Request(url)), /is not at one of this client's brokers/)
+})

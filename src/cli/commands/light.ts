@@ -1,4 +1,4 @@
-// These commands need no large library, so they load together. Loading each one separately would add 25 files to the package.
+// These commands need no large library, so they load together. Loading each one separately would add many files to the package.
 export { addKey, addToken } from './access/key.ts'
 export { addWhoami } from './access/whoami.ts'
 export { addBroker } from './broker.ts'
