@@ -15,7 +15,7 @@ export interface Library {
 }
 
 /** A library under any other licence needs a decision before it can be shipped. */
-const PERMISSIVE = ['MIT', 'ISC', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause']
+const PERMISSIVE = ['MIT', 'ISC', '0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause']
 
 /** The binary of classic-level contains these. */
 const COMPILED_IN = [

@@ -59,7 +59,7 @@ test('follows the secret file, keeps the secrets if it is unusable, and never lo
 })
 
 test('new connections get a replaced certificate, open ones stay, and a mismatched pair changes nothing', async (t) => {
-  const files = new TestCertificates(tempDir(t))
+  const files = await TestCertificates.create(tempDir(t))
   const { secrets, logs } = watch(t, tlsFlags('public', files))
   const { port } = await openGateway(t, { tls: secrets.tls.public })
   const open = async () => {
@@ -69,7 +69,7 @@ test('new connections get a replaced certificate, open ones stay, and a mismatch
     return { socket, serial: socket.getPeerCertificate().serialNumber }
   }
   const first = await open()
-  const next = files.authority.issue(LOCALHOST)
+  const next = await files.authority.issue(LOCALHOST)
 
   replaceFile(files.certFile, next.cert)
   await logs(/"level":"error".*"event":"certificates-changed","target":"public.tls".*does not belong/)
@@ -84,29 +84,29 @@ test('new connections get a replaced certificate, open ones stay, and a mismatch
 test('follows a swapped link, and warns once of a certificate that expires within 14 days', async (t) => {
   const folder = tempDir(t)
   const link = join(folder, 'current')
-  const publish = (days: number) => {
+  const publish = async (days: number) => {
     const version = join(folder, String(days))
     mkdirSync(version)
     const expiresAtMs = Date.now() + days * 86_400_000
-    void new TestCertificates(version, undefined, { ...LOCALHOST, expiresAtMs })
+    await TestCertificates.create(version, undefined, { ...LOCALHOST, expiresAtMs })
     symlinkSync(version, `${link}.new`)
     renameSync(`${link}.new`, link)
   }
-  publish(15)
+  await publish(15)
   const pair = { certFile: join(link, 'broker.pem'), keyFile: join(link, 'broker.key') }
   const { secrets, logger, lines, logs } = watch(t, tlsFlags('internal', pair))
   const check = () => secrets.tls.internal?.warnOfExpiry(logger, Date.now())
   check()
   assert.equal(lines.length, 0)
-  publish(13)
+  await publish(13)
   await logs(/"level":"warn".*internal.tls.certFile.*expires soon/)
   check()
   assert.equal(lines.filter((line) => line.includes('expires soon')).length, 1)
 })
 
-test('refuses an internal certificate that does not name the address in the seeds', (t) => {
+test('refuses an internal certificate that does not name the address in the seeds', async (t) => {
   const flags = {
-    ...tlsFlags('internal', new TestCertificates(tempDir(t))),
+    ...tlsFlags('internal', await TestCertificates.create(tempDir(t))),
     'internal.host': '0.0.0.0',
     insecureInternal: true,
   }
@@ -114,8 +114,8 @@ test('refuses an internal certificate that does not name the address in the seed
   assert.throws(() => watch(t, { ...flags, seeds: '1=broker-1:9080' }), /does not name broker-1/)
 })
 
-test('warns of an internal port beyond loopback until it requires TLS', (t) => {
-  const tls = tlsFlags('internal', new TestCertificates(tempDir(t)))
+test('warns of an internal port beyond loopback until it requires TLS', async (t) => {
+  const tls = tlsFlags('internal', await TestCertificates.create(tempDir(t)))
   const warnings = (flags: Record<string, string>) => {
     const { config, secrets, logger, lines } = watch(t, { insecureInternal: true, ...flags })
     warnOfPlaintext(config, secrets, logger)

@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
@@ -5,7 +6,6 @@ import { parseCertificates } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
 import { durationText, printable, table } from '../process/text.ts'
-import { viewOf, type CertificateView } from '../tls/describe.ts'
 import { initFolder, type TlsFolder } from '../tls/init-folder.ts'
 
 export function addTls(program: Command, output: Output): void {
@@ -17,8 +17,8 @@ export function addTls(program: Command, output: Output): void {
     .option('--folder <folder>', 'where to keep the files', 'tls')
     .option('--json', 'print JSON')
     .addHelpText('after', '\nExample:\n  synod tls init 10.0.0.1 10.0.0.2 broker-3.example.com,10.0.0.3')
-    .action((hosts: string[], options: { folder: string; json?: boolean }) => {
-      const made = initFolder(options.folder, hosts)
+    .action(async (hosts: string[], options: { folder: string; json?: boolean }) => {
+      const made = await initFolder(options.folder, hosts)
       output.line(options.json === true ? JSON.stringify(made) : instructionsFor(made))
     })
   tls
@@ -86,4 +86,26 @@ function textOf({ subject, names, issuer, isAuthority, expiresAt, fingerprint }:
     `  ${leftMs > 0 ? 'expires' : 'expired'}    ${expiresAt.slice(0, 10)}, ${when}`,
     `  SHA-256    ${fingerprint}`,
   ].join('\n')
+}
+
+interface CertificateView {
+  readonly subject: string
+  readonly names: readonly string[]
+  readonly issuer: string
+  readonly isAuthority: boolean
+  readonly expiresAt: string
+  readonly fingerprint: string
+}
+
+function viewOf(certificate: X509Certificate): CertificateView {
+  // A certificate that names its hosts only as alternative names may have no subject at all.
+  const { subject = '', issuer, subjectAltName } = certificate as Partial<X509Certificate>
+  return {
+    subject: subject.replaceAll('\n', ', '),
+    names: subjectAltName?.split(', ').map((name) => name.replace(/^(?:DNS|IP Address|URI):/, '')) ?? [],
+    issuer: issuer?.replaceAll('\n', ', ') ?? '',
+    isAuthority: certificate.ca,
+    expiresAt: new Date(certificate.validTo).toISOString(),
+    fingerprint: certificate.fingerprint256,
+  }
 }

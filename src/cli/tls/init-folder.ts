@@ -4,7 +4,6 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { Authority, type KeyPair } from './authority.ts'
-import { viewOf } from './describe.ts'
 
 /** File names are relative to `folder`. */
 export interface TlsFolder {
@@ -26,20 +25,22 @@ const LOCAL_NAMES = ['localhost', '127.0.0.1']
 const DNS_NAME = /^(?:\*\.)?(?:[a-z0-9_][a-z0-9_-]{0,62}\.)*(?!\d+$)[a-z0-9_][a-z0-9_-]{0,62}$/
 
 /** Issues a certificate for each host with the CA in the folder, which it creates if there is none. */
-export function initFolder(folder: string, hosts: readonly string[]): TlsFolder {
+export async function initFolder(folder: string, hosts: readonly string[]): Promise<TlsFolder> {
   const brokers = hosts.map((host) => host.toLowerCase().split(',').map(checkedName))
   const { certFile: caFile, keyFile: caKeyFile } = filesOf(CA)
   const isNewCa = ![caFile, caKeyFile].some((file) => existsSync(join(folder, file)))
-  const authority = isNewCa ? Authority.create() : openAuthority(folder)
+  const authority = isNewCa ? await Authority.create() : openAuthority(folder)
   if (isNewCa) writePair(folder, CA, authority.pair)
-  const issued = brokers.map((names) => {
+  const issued: TlsFolder['hosts'][number][] = []
+  for (const names of brokers) {
     const [commonName = ''] = names
     const all = [...new Set([...names, ...LOCAL_NAMES])]
     const ip = all.filter((name) => isIP(name) !== 0)
-    const pair = authority.issue({ commonName, ip, dns: all.filter((name) => !ip.includes(name)) })
+    const pair = await authority.issue({ commonName, ip, dns: all.filter((name) => !ip.includes(name)) })
     writePair(folder, commonName, pair)
-    return { names, ...filesOf(commonName), expiresAt: viewOf(new X509Certificate(pair.cert)).expiresAt }
-  })
+    const expiresAt = new Date(new X509Certificate(pair.cert).validTo).toISOString()
+    issued.push({ names, ...filesOf(commonName), expiresAt })
+  }
   return { folder, isNewCa, caFile, caKeyFile, hosts: issued }
 }
 

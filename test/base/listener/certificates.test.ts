@@ -6,9 +6,9 @@ import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { LOCALHOST, replaceFile, TestCertificates } from '../../support/tls/certificates.ts'
 
-test('names the setting and the fault of each unusable file', (t) => {
-  const files = new TestCertificates(tempDir(t))
-  const { cert, key } = files.authority.issue(LOCALHOST)
+test('names the setting and the fault of each unusable file', async (t) => {
+  const files = await TestCertificates.create(tempDir(t))
+  const { cert, key } = await files.authority.issue(LOCALHOST)
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const locked = privateKey.export({
     type: 'pkcs8',
@@ -34,9 +34,9 @@ test('names the setting and the fault of each unusable file', (t) => {
   refuses(/the file does not exist/)
 })
 
-test('a chain expires with its first certificate to expire, and may share a file with its key', (t) => {
-  const files = new TestCertificates(tempDir(t))
-  const { cert, key } = files.authority.issue({ ...LOCALHOST, expiresAtMs: Date.UTC(2090, 0, 1) })
+test('a chain expires with its first certificate to expire, and may share a file with its key', async (t) => {
+  const files = await TestCertificates.create(tempDir(t))
+  const { cert, key } = await files.authority.issue({ ...LOCALHOST, expiresAtMs: Date.UTC(2090, 0, 1) })
   files.install({ cert: key + cert, key: key + cert })
   const { own, expiresAtMs } = loadCertificates('public', files)
   assert.equal(Date.parse(own.validTo), Date.UTC(2090, 0, 1))

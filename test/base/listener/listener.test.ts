@@ -26,7 +26,7 @@ async function openListener(
   t: TestContext,
   more: Partial<ListenerTls> & { connectionsMax?: number; hasClientCa?: boolean } = {},
 ) {
-  const files = new TestCertificates(tempDir(t))
+  const files = await TestCertificates.create(tempDir(t))
   const { certFile, keyFile, caFile, ca } = files
   const certificates = loadCertificates('public', {
     certFile,
@@ -85,10 +85,13 @@ test('asks for a client certificate, but also serves clients without a trusted o
   const { url, ca, files } = await openListener(t, { hasClientCa: true })
   const seen = async (client: object) => JSON.parse((await tlsCall(url, { ca, ...client })).text) as unknown
   const subject = { commonName: 'billing', uri: ['spiffe://example.org/billing'] }
-  assert.deepEqual(await seen(files.authority.issue(subject)), { encrypted: true, authorized: true })
+  assert.deepEqual(await seen(await files.authority.issue(subject)), { encrypted: true, authorized: true })
   assert.deepEqual(await seen({}), { encrypted: true, authorized: false })
-  assert.deepEqual(await seen(Authority.create().issue(subject)), { encrypted: true, authorized: false })
-  const expired = files.authority.issue({ ...subject, expiresAtMs: Date.now() - 60_000 })
+  assert.deepEqual(await seen(await (await Authority.create()).issue(subject)), {
+    encrypted: true,
+    authorized: false,
+  })
+  const expired = await files.authority.issue({ ...subject, expiresAtMs: Date.now() - 60_000 })
   assert.deepEqual(await seen(expired), { encrypted: true, authorized: false })
 })
 

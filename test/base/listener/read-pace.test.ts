@@ -36,7 +36,7 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
       return super.push(chunk)
     }
   }
-  const files = new TestCertificates(tempDir(t))
+  const files = await TestCertificates.create(tempDir(t))
   const certificates = loadCertificates('public', { certFile: files.certFile, keyFile: files.keyFile })
   const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} }
   const options = { IncomingMessage: requestClass(() => true, CountingRequest), maxHeaderSize: 32 * 1024 }

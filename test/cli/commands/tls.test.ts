@@ -43,24 +43,24 @@ test('init writes certificates that pass the strict checks of OpenSSL, and show 
   assert.deepEqual([refused.code, refused.out], [EXIT.usage, ''])
 })
 
-test('a second run keeps the CA, and never replaces one whose key is missing', (t) => {
+test('a second run keeps the CA, and never replaces one whose key is missing', async (t) => {
   const folder = tempDir(t)
   const read = (file: string) => new X509Certificate(readFileSync(join(folder, file)))
-  initFolder(folder, ['one'])
+  await initFolder(folder, ['one'])
   const ca = read('ca.pem')
-  initFolder(folder, ['::ffff:10.0.0.2,::1,2001:db8:0:1:2:3:4:5'])
+  await initFolder(folder, ['::ffff:10.0.0.2,::1,2001:db8:0:1:2:3:4:5'])
   const added = read('__ffff_10.0.0.2.pem')
   assert.ok(added.checkIssued(ca) && added.verify(ca.publicKey))
   for (const address of ['::ffff:10.0.0.2', '::1', '2001:db8:0:1:2:3:4:5'])
     assert.equal(added.checkIP(address), address)
   rmSync(join(folder, 'ca.key'))
-  assert.throws(() => initFolder(folder, ['three']), /The CA in .* cannot be used/)
+  await assert.rejects(initFolder(folder, ['three']), /The CA in .* cannot be used/)
   assert.equal(read('ca.pem').fingerprint256, ca.fingerprint256)
 })
 
-test('writes nothing if a name is not that of a host', (t) => {
+test('writes nothing if a name is not that of a host', async (t) => {
   const folder = tempDir(t)
   for (const name of ['https://a', 'a:8080', '../a', '0.0.0.0', '10.0.0.256', 'a,', 'ca'])
-    assert.throws(() => initFolder(folder, ['good', name]), { exitCode: EXIT.usage }, name)
+    await assert.rejects(initFolder(folder, ['good', name]), { exitCode: EXIT.usage }, name)
   assert.deepEqual(readdirSync(folder), [])
 })

@@ -67,8 +67,8 @@ test('calls the traffic between brokers encrypted only if every broker says so',
   )
 })
 
-test('checks the files in the settings', (t) => {
-  const tls = new TestCertificates(tempDir(t), undefined, {
+test('checks the files in the settings', async (t) => {
+  const tls = await TestCertificates.create(tempDir(t), undefined, {
     ...LOCALHOST,
     expiresAtMs: Date.now() + 5 * 86_400_000,
   })

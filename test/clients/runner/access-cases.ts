@@ -93,10 +93,10 @@ async function createToken(scene: AccessScene): Promise<void> {
 async function clientCertificate(scene: AccessScene): Promise<void> {
   const rules = [{ claim: 'cn', value: 'billing', grants: scene.grants }]
   await scene.admin('PUT /v1/issuers/machines', { kind: 'certificate', rules })
-  const files = scene.issueCertificate('billing')
+  const files = await scene.issueCertificate('billing')
   await scene.start('produce', files).ends()
   await each(READERS, (action) => scene.start(action, files).receives(1))
-  await scene.start('produce', scene.issueCertificate('stranger')).ends('forbidden')
+  await scene.start('produce', await scene.issueCertificate('stranger')).ends('forbidden')
   await scene.start('produce', { certFile: files.certFile }).ends('error')
 }
 

@@ -61,8 +61,8 @@ export class AccessScene {
     return signToken(this.#secret, { kind: 'token', keyId: id, expiresAtMs: Date.now() + expiresInMs })
   }
 
-  issueCertificate(commonName: string): { readonly certFile: string; readonly keyFile: string } {
-    const { cert, key } = this.#cluster.authority.issue({ commonName })
+  async issueCertificate(commonName: string): Promise<{ readonly certFile: string; readonly keyFile: string }> {
+    const { cert, key } = await this.#cluster.authority.issue({ commonName })
     const path = join(dirname(this.#broker.secretFile), commonName)
     writeFileSync(`${path}.pem`, cert)
     writeFileSync(`${path}.key`, key)

@@ -20,13 +20,13 @@ import { tcpProxy } from '../../support/tcp-proxy.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
 
-const CA = Authority.create()
+const CA = await Authority.create()
 type Kind = 'secret' | 'certificates'
 
 /** It connects with the first kind, and accepts all. */
 async function encryptingBroker(t: TestContext, id: number, kinds: readonly Kind[], secret = TEST_SECRET) {
   const secrets = { list: [secret], all: () => secrets.list }
-  const { certFile, keyFile, caFile } = new TestCertificates(tempDir(t), CA)
+  const { certFile, keyFile, caFile } = await TestCertificates.create(tempDir(t), CA)
   const certificates = loadCertificates('internal', { certFile, keyFile, caFile, clientCaFile: caFile })
   const dialOptions = kinds[0] === 'secret' ? dialWithSecret(secrets) : certificates.dial
   const broker = await startBroker(t, id, {

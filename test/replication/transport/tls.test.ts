@@ -16,7 +16,7 @@ import {
 import { tempDir } from '../../support/temp-dir.ts'
 import { LOCALHOST, TestCertificates } from '../../support/tls/certificates.ts'
 
-const CA = Authority.create()
+const CA = await Authority.create()
 
 interface Setup {
   readonly issuer?: Authority
@@ -26,7 +26,7 @@ interface Setup {
 
 /** Trusts `CA`, even if its own certificate has another issuer. */
 async function tlsBroker(t: TestContext, id: number, setup: Setup = {}) {
-  const files = new TestCertificates(tempDir(t), setup.issuer ?? CA, setup.subject)
+  const files = await TestCertificates.create(tempDir(t), setup.issuer ?? CA, setup.subject)
   files.trust(CA)
   const { certFile, keyFile, caFile } = files
   const clientCaFile = setup.demandsCertificate === true ? caFile : undefined
@@ -52,7 +52,7 @@ test('lanes carry large requests over TLS, with client certificates', async (t) 
 const UNTRUSTED: readonly (readonly [string, Setup, RegExp])[] = [
   [
     'of another CA',
-    { issuer: Authority.create() },
+    { issuer: await Authority.create() },
     /certificate is not trusted .* check internal.tls.caFile/,
   ],
   [
@@ -81,7 +81,7 @@ for (const [name, setup, reason] of UNTRUSTED) {
 
 test('with clientCaFile, the cluster secret alone is not enough', async (t) => {
   const one = await tlsBroker(t, 1, { demandsCertificate: true })
-  const two = await tlsBroker(t, 2, { issuer: Authority.create() })
+  const two = await tlsBroker(t, 2, { issuer: await Authority.create() })
   two.transport.setPeers(new Map([[brokerId(1), { host: '127.0.0.1', port: one.transport.port }]]))
   await warns(one, /clientCaFile does not trust/)
   assert.deepEqual(one.handlers.heard, [])

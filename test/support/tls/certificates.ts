@@ -14,13 +14,19 @@ export class TestCertificates {
   readonly certFile: string
   readonly keyFile: string
 
-  constructor(folder: string, authority = Authority.create(), subject = LOCALHOST) {
+  /** Without `authority`, a new one issues the certificate. */
+  static async create(folder: string, authority?: Authority, subject = LOCALHOST): Promise<TestCertificates> {
+    const files = new TestCertificates(folder, authority ?? (await Authority.create()))
+    files.install(await files.authority.issue(subject))
+    return files
+  }
+
+  private constructor(folder: string, authority: Authority) {
     this.authority = authority
     this.caFile = join(folder, 'ca.pem')
     this.certFile = join(folder, 'broker.pem')
     this.keyFile = join(folder, 'broker.key')
     this.trust(authority)
-    this.install(authority.issue(subject))
   }
 
   get ca(): string {

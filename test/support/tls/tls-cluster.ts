@@ -17,12 +17,11 @@ export class TlsBroker {
   readonly #seeds: string
   #process: ServedBroker | undefined
 
-  constructor(place: Place, seeds: string, authority: Authority) {
-    mkdirSync(place.folder, { recursive: true })
+  constructor(place: Place, seeds: string, certificates: TestCertificates) {
     this.id = place.id
     this.publicPort = place.publicPort
     this.internalPort = place.internalPort
-    this.certificates = new TestCertificates(place.folder, authority)
+    this.certificates = certificates
     this.secretFile = join(place.folder, 'secret')
     this.#folder = place.folder
     this.#seeds = seeds
@@ -94,9 +93,14 @@ export async function launchTlsCluster(options: TlsClusterOptions): Promise<TlsC
     internalPort: ports[count + index]!,
   }))
   const seeds = places.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
-  const authority = Authority.create()
+  const authority = await Authority.create()
   const secret = randomBytes(32).toString('hex')
-  const brokers = places.map((place) => new TlsBroker(place, seeds, authority))
+  const brokers = await Promise.all(
+    places.map(async (place) => {
+      mkdirSync(place.folder, { recursive: true })
+      return new TlsBroker(place, seeds, await TestCertificates.create(place.folder, authority))
+    }),
+  )
   for (const { secretFile } of brokers) replaceFile(secretFile, secret)
   await Promise.all(brokers.map((broker) => broker.start(flags(broker.certificates))))
   const stop = async () => void (await Promise.all(brokers.map((broker) => broker.stop())))

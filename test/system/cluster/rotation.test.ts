@@ -97,17 +97,17 @@ test('a plain cluster moves to TLS and changes its certificates, CA and secret, 
     await load.continues()
   }
   /** Edits the files of each broker, and waits until each has logged every text that `edit` returns. */
-  const reload = async (edit: (broker: TlsBroker) => readonly string[]) => {
+  const reload = async (edit: (broker: TlsBroker) => readonly string[] | Promise<readonly string[]>) => {
     const reloaded = brokers.map(async (broker) => {
       const before = broker.process.stderr().length
-      for (const text of edit(broker))
+      for (const text of await edit(broker))
         await within(WAIT_MS, () => assert.ok(broker.process.stderr().includes(text, before), text))
     })
     await Promise.all(reloaded)
     await load.continues()
   }
-  const issue = ({ certificates }: TlsBroker, authority: Authority) => {
-    const pair = authority.issue(LOCALHOST)
+  const issue = async ({ certificates }: TlsBroker, authority: Authority) => {
+    const pair = await authority.issue(LOCALHOST)
     certificates.install(pair)
     const fingerprint = new X509Certificate(pair.cert).fingerprint256
     return ['public', 'internal'].map(
@@ -143,11 +143,11 @@ test('a plain cluster moves to TLS and changes its certificates, CA and secret, 
   }
   await reload((broker) => issue(broker, oldCa))
 
-  const [newCa, newSecret] = [Authority.create(), randomBytes(32).toString('hex')]
+  const [newCa, newSecret] = [await Authority.create(), randomBytes(32).toString('hex')]
   load.ca = [oldCa.pair.cert, newCa.pair.cert]
   await reload((broker) => [trust(broker, oldCa, newCa), share(broker, oldSecret, newSecret)])
   assert.match(await doctor(), /^ok .* The rotation can continue\.$/m)
-  await reload((broker) => [...issue(broker, newCa), share(broker, newSecret, oldSecret)])
+  await reload(async (broker) => [...(await issue(broker, newCa)), share(broker, newSecret, oldSecret)])
   load.ca = [newCa.pair.cert]
   await reload((broker) => [trust(broker, newCa), share(broker, newSecret)])
   assert.match(

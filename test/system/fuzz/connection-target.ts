@@ -133,7 +133,7 @@ function targetOf(
 ): FuzzTarget {
   const run: FuzzTarget['run'] = async ({ cases, seed, scope }) => {
     const t = asTestContext(scope)
-    const { certFile, keyFile, ca } = new TestCertificates(tempDir(t))
+    const { certFile, keyFile, ca } = await TestCertificates.create(tempDir(t))
     const certificates = loadCertificates('public', { certFile, keyFile, clientCaFile: undefined })
     const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake() {} }
     const limits = { lingerMs: 50, connectionsMax: 5 }

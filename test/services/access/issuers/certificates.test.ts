@@ -38,12 +38,12 @@ test('client certificates at a real broker', async (t) => {
     >
     return body['detail'] ?? [body['principal'], body['grants']].flat().join(' ')
   }
-  const ops = authority.issue({ commonName: 'ops' })
+  const ops = await authority.issue({ commonName: 'ops' })
   const put = async (more: object = {}, name = 'machines') => {
     const body = JSON.stringify({ kind: 'certificate', rules: RULES, ...more })
     return (await tlsCall(`${url}/v1/issuers/${name}`, { ca, ...ops, method: 'PUT', body })).status
   }
-  const billing = authority.issue({
+  const billing = await authority.issue({
     commonName: 'billing',
     dns: ['x.example.org', 'billing.example.org'],
     uri: ['spiffe://example.org/prod/billing'],
@@ -65,18 +65,18 @@ test('client certificates at a real broker', async (t) => {
 
   await t.test('a foreign or expired certificate is rejected, and a header takes precedence', async () => {
     assert.match(
-      await whoami(Authority.create().issue({ commonName: 'ops' })),
+      await whoami(await (await Authority.create()).issue({ commonName: 'ops' })),
       /not valid: TLS reports SELF_SIGNED/,
     )
     assert.match(
-      await whoami(authority.issue({ commonName: 'ops', expiresAtMs: Date.now() - 5_000 })),
+      await whoami(await authority.issue({ commonName: 'ops', expiresAtMs: Date.now() - 5_000 })),
       /CERT_HAS_EXPIRED/,
     )
     assert.match(await whoami({ ...ops, headers: { authorization: 'Bearer x' } }), /holds no key/)
   })
 
   await t.test('a name cannot smuggle in another', async () => {
-    const smuggler = authority.issue({
+    const smuggler = await authority.issue({
       commonName: 'x,CN=ops',
       uri: [
         'https://x/, DNS:billing.example.org, URI:spiffe://example.org/prod/x',
@@ -86,7 +86,7 @@ test('client certificates at a real broker', async (t) => {
     })
     assert.equal(await whoami(smuggler), 'certificate:x,CN=ops')
     for (const commonName of ['x\nCN=ops', 'ops\0x', '"ops"'])
-      assert.match(await whoami(authority.issue({ commonName })), /no usable/)
+      assert.match(await whoami(await authority.issue({ commonName })), /no usable/)
   })
 
   await t.test('a certificate does not count for other pages, or for the clients of a proxy', async () => {
@@ -112,7 +112,7 @@ test('client certificates at a real broker', async (t) => {
   })
 
   await t.test('open connections lose their rights when the certificate expires', async (each) => {
-    const brief = authority.issue({ commonName: 'brief', expiresAtMs: Date.now() + 6_000 })
+    const brief = await authority.issue({ commonName: 'brief', expiresAtMs: Date.now() + 6_000 })
     const agent = new Agent({ keepAlive: true })
     each.after(() => agent.destroy())
     assert.equal(await whoami({ ...brief, agent }), 'certificate:brief read:inbox.brief')

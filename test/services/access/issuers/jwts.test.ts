@@ -198,9 +198,13 @@ test('JWTs at real brokers', async (t) => {
   })
 
   await t.test('an issuer with a private CA needs `ca`', async () => {
-    const authority = Authority.create()
-    const inner = await TestIssuer.start(t, authority.issue(LOCALHOST))
-    for (const ca of [undefined, Authority.create().pair.cert, authority.pair.cert + authority.pair.key])
+    const authority = await Authority.create()
+    const inner = await TestIssuer.start(t, await authority.issue(LOCALHOST))
+    for (const ca of [
+      undefined,
+      (await Authority.create()).pair.cert,
+      authority.pair.cert + authority.pair.key,
+    ])
       assert.equal((await put('inner', inner.spec({ ca }))).status, 422)
     assert.equal((await put('inner', inner.spec({ ca: authority.pair.cert }))).status, 201)
     assert.deepEqual(await statuses(inner.jwt()), [200, 200, 200])

@@ -125,7 +125,7 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
     withHeaders(
       'a client certificate with read:orders',
       {},
-      agentWith(authority.issue({ commonName: 'ada' })),
+      agentWith(await authority.issue({ commonName: 'ada' })),
     ),
     withHeaders('a login cookie with read:orders, on the broker’s own page', { cookie, origin: url }),
     {
