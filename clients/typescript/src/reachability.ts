@@ -43,13 +43,17 @@ export function reasonOf(error: unknown): string {
   return REASONS[code] ?? (error.message || code)
 }
 
-/** Node's codes for a connection or a TLS handshake that failed, so that nothing was sent. */
-const NOT_CONNECTED =
-  /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_TLS_CERT_ALTNAME_INVALID|ERR_SSL_WRONG_VERSION_NUMBER)$|^(?:UNABLE_TO|CERT)_|SELF_SIGNED/
+/** Node's codes for a connection that was not established. */
+const NOT_CONNECTED = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/
+/** The same for a TLS handshake that the client has ended. */
+const NOT_TRUSTED =
+  /^(?:UNABLE_TO_|CERT_|INVALID_(?:CA|PURPOSE)$|ERR_TLS_CERT_|ERR_SSL_(?:WRONG_VERSION|PACKET_LENGTH))|SELF_SIGNED/
 
 /** Whether a fetch failed before it sent its request. A browser does not reveal that. */
 export function isNotConnected(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   const { code = '', syscall } = error as { code?: string; syscall?: string }
-  return syscall === 'connect' || NOT_CONNECTED.test(code) || isNotConnected(error.cause)
+  return (
+    syscall === 'connect' || NOT_CONNECTED.test(code) || NOT_TRUSTED.test(code) || isNotConnected(error.cause)
+  )
 }

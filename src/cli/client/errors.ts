@@ -59,7 +59,7 @@ export function isUnauthenticated(error: unknown): boolean {
 }
 
 /** Whether an idempotent request may succeed when it is repeated. */
-export function isTransient(error: unknown): error is CommandError {
+export function isWorthRetrying(error: unknown): error is CommandError {
   if (error instanceof UnreachableError || isProblemWith(error, 'outcome-unknown')) return true
   return error instanceof CommandError && error.exitCode === EXIT.tryAgain
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { backoffMs } from '../../../clients/typescript/src/brokers.ts'
 import { keyFromEnvironment } from './credentials.ts'
-import { isProblemWith, isTransient, isUnauthenticated, UnreachableError } from './errors.ts'
+import { isProblemWith, isWorthRetrying, isUnauthenticated, UnreachableError } from './errors.ts'
 
 /** How long to continue after transient failures. */
 export interface RetryPolicy {
@@ -34,7 +34,7 @@ export class Patience {
     const endMs = isEndless
       ? (this.#limitedSinceMs ?? Infinity) + RATE_LIMITED_SECONDS_MAX * 1_000
       : this.#sinceMs + seconds * 1_000
-    if (!isTransient(error) || nowMs + pauseMs >= endMs) return false
+    if (!isWorthRetrying(error) || nowMs + pauseMs >= endMs) return false
     // Without a deadline the error is never thrown, so every new reason is printed.
     if (error.message !== this.#reported && (isEndless || error instanceof UnreachableError)) {
       note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { checkStop, stopCheckText } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { keepTrying } from '../client/patience.ts'
-import { wholeNumber } from '../process/arguments.ts'
+import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { bytesText, table } from '../process/text.ts'
@@ -19,7 +19,7 @@ export function addBroker(program: Command, output: Output): void {
     broker
       .command('stop-check')
       .description('check that writes would continue without a broker; exits with 75 if not')
-      .argument('<broker>', 'broker id', wholeNumber)
+      .argument('<broker>', 'broker id', parseWhole)
       .option('--wait', 'wait until they would'),
   ).action((id: number, options: WaitOptions) =>
     keepTrying({ seconds: options.wait === true ? Infinity : 0, note: output.note }, () =>
@@ -30,7 +30,7 @@ export function addBroker(program: Command, output: Output): void {
     broker
       .command('drain')
       .description('move all replicas off a broker and keep it in the cluster')
-      .argument('<broker>', 'broker id', wholeNumber)
+      .argument('<broker>', 'broker id', parseWhole)
       .option('--undo', 'allow replicas on a drained broker again')
       .option('--wait', 'wait until the broker is empty'),
   ).action((id: number, options: WaitOptions & { undo?: boolean }) => drain(id, options, output))
@@ -38,7 +38,7 @@ export function addBroker(program: Command, output: Output): void {
     broker
       .command('remove')
       .description('move all replicas off a broker and remove it from the cluster')
-      .argument('<broker>', 'broker id', wholeNumber)
+      .argument('<broker>', 'broker id', parseWhole)
       .option('--force', 'the broker is permanently lost: rebuild its replicas from the other copies')
       .option('--wait', 'wait until the broker is removed'),
   ).action((id: number, options: WaitOptions & { force?: boolean }) => remove(id, options, output))

@@ -2,14 +2,14 @@ import type { Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { readCluster, type ClusterOverview } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
-import { wholeNumber } from '../process/arguments.ts'
+import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { shellWord, table } from '../process/text.ts'
 import { waitFor } from './operation.ts'
 import { withAdminFlags, withAdminOptions, type ClientOptions } from './options.ts'
 
-export interface RecoveryOptions {
+export interface RecoveryFlags {
   readonly lost?: readonly number[]
   readonly yesLoseData?: boolean
 }
@@ -51,7 +51,7 @@ export function addCluster(program: Command, output: Output): void {
     .action((own: { dryRun?: boolean; wait?: boolean }) => rebalance({ ...own, ...options() }, output))
   withRecoveryOptions(withAdminFlags(command.command('recover')))
     .description('recover the partitions whose majority is permanently lost; by default, only show them')
-    .action((own: RecoveryOptions) => recover({ ...own, ...options() }, sameBroker(command), output))
+    .action((own: RecoveryFlags) => recover({ ...own, ...options() }, sameBroker(command), output))
 }
 
 /** The user's options that chose the broker. A suggested command without them could reach another cluster. */
@@ -65,13 +65,13 @@ function sameBroker(command: Command): string {
 export function withRecoveryOptions(command: Command): Command {
   return command
     .option('--lost <brokers>', 'the ids of exactly the lost brokers, such as 4,5', (text) =>
-      text.split(',').map(wholeNumber),
+      text.split(',').map(parseWhole),
     )
     .option('--yes-lose-data', 'confirm that data stored only on the lost brokers is lost')
 }
 
 async function recover(
-  { cluster, json, lost, yesLoseData }: RecoveryOptions & ClientOptions,
+  { cluster, json, lost, yesLoseData }: RecoveryFlags & ClientOptions,
   brokerOptions: string,
   output: Output,
 ): Promise<void> {

@@ -12,7 +12,7 @@ import {
 } from '../dev/supervisor.ts'
 import { untilReady, watchCluster, watchSlowStart } from '../dev/watch.ts'
 import { prepareAccess, welcomeText, type DevAccess, type DevCluster } from '../dev/welcome.ts'
-import { wholeNumber } from '../process/arguments.ts'
+import { parseWhole } from '../process/arguments.ts'
 import { asCommandError } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { stopRequest } from '../process/signals.ts'
@@ -37,12 +37,12 @@ export function addDev(program: Command, output: Output): void {
     .option(
       '--brokers <count>',
       'number of brokers; a higher number adds brokers to an existing cluster (default: 3)',
-      wholeNumber,
+      parseWhole,
     )
     .option(
       '--port <port>',
       'first of the consecutive public ports; 0 picks free ports (default: 8080)',
-      wholeNumber,
+      parseWhole,
     )
     .option(
       '--host <host>',

@@ -3,7 +3,7 @@ import { InvalidArgumentError, type Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'
-import { isTransient } from '../client/errors.ts'
+import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { progressBar } from '../process/progress-bar.ts'
@@ -144,7 +144,7 @@ async function withAllBrokers(cluster: ClusterClient): Promise<ClusterClient> {
     const others = items.map(({ url }) => url).filter((url) => !isDowngrade(cluster.url, url))
     return cluster.at([cluster.url, ...cluster.urls, ...others])
   } catch (error) {
-    if (isTransient(error)) return cluster
+    if (isWorthRetrying(error)) return cluster
     throw error
   }
 }

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { dataOf } from '../client/cluster-client.ts'
-import { wholeNumber } from '../process/arguments.ts'
+import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { waitFor, type WaitOptions } from './operation.ts'
@@ -23,9 +23,9 @@ export function addPartition(program: Command, output: Output): void {
       .command('move')
       .description('move a partition to other brokers, or its leadership to another replica')
       .argument('<topic>')
-      .argument('<partition>', 'partition number', wholeNumber),
+      .argument('<partition>', 'partition number', parseWhole),
   )
-    .option('--leader <broker>', 'id of the new leader', wholeNumber)
+    .option('--leader <broker>', 'id of the new leader', parseWhole)
     .option('--replicas <brokers>', 'ids of the new replicas, preferred leader first: 1,2,4', brokers)
     .option('--wait', 'with --replicas: wait until the move is complete')
     .action((topic: string, number: number, options: MoveOptions) => move(topic, number, options, output))

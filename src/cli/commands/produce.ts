@@ -6,7 +6,7 @@ import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
 import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
-import { retrySecondsOption, wholeNumber } from '../process/arguments.ts'
+import { retrySecondsOption, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
@@ -39,12 +39,12 @@ export function addProduce(program: Command, output: Output): void {
       .argument('<topic>')
       .option('--key <key>', 'the key of every record')
       .option('--key-field <name>', 'take the key from this field of each line, which must be a JSON object')
-      .option('--partition <number>', 'store everything in this partition', wholeNumber)
+      .option('--partition <number>', 'store everything in this partition', parseWhole)
       .option('--text', 'store every line as text, even if it is valid JSON')
       .option(
         '--batch <count>',
         `records per request, at most ${BATCH_RECORDS_MAX}`,
-        wholeNumber,
+        parseWhole,
         BATCH_RECORDS_MAX,
       )
       .addOption(retrySecondsOption()),

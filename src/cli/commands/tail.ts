@@ -5,7 +5,7 @@ import { escapeLineSeparators } from '../../base/json-line.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
 import { checkSameTopic, getTopic, resolveOffset } from '../client/calls.ts'
 import { keepTrying } from '../client/patience.ts'
-import { parseOffsets, wholeNumber } from '../process/arguments.ts'
+import { parseOffsets, parseWhole } from '../process/arguments.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { recordText } from '../process/text.ts'
@@ -33,7 +33,7 @@ export function addTail(program: Command, output: Output): void {
         '--from <position>',
         'earliest, latest, -N (the last N), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
       )
-      .option('--partition <number>', 'only this partition', wholeNumber)
+      .option('--partition <number>', 'only this partition', parseWhole)
       .option('--follow', 'wait for more records', true)
       .option('--no-follow', 'stop at the current end of the topic')
       .option('--group <name>', 'share the records with this consumer group, and continue at its position')

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
-import { retrySecondsOption, setting, wholeNumber } from '../process/arguments.ts'
+import { retrySecondsOption, setting, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { bytesText, countText, settingsText, table } from '../process/text.ts'
@@ -31,8 +31,8 @@ export function addTopic(program: Command, output: Output): void {
     .option('--prefix <prefix>', 'only names with this prefix', '')
     .action((options: ClientOptions & { prefix: string }) => list(options, output))
   withClientOptions(topic.command('create').description('create a topic').argument('<name>'))
-    .option('--partitions <count>', 'number of partitions', wholeNumber)
-    .option('--replication-factor <count>', 'copies of each partition', wholeNumber)
+    .option('--partitions <count>', 'number of partitions', parseWhole)
+    .option('--replication-factor <count>', 'copies of each partition', parseWhole)
     .option('--config <name=value>', 'a topic setting; can be repeated', setting, {})
     .action((name: string, options: CreateOptions) => create(name, options, output))
   withClientOptions(
@@ -50,7 +50,7 @@ export function addTopic(program: Command, output: Output): void {
       .command('trim')
       .description('delete the oldest records of a partition')
       .argument('<name>')
-      .requiredOption('--partition <number>', 'partition number', wholeNumber)
+      .requiredOption('--partition <number>', 'partition number', parseWhole)
       .requiredOption('--before <offset>', 'first offset to keep', offset),
   ).action((name: string, options: TrimOptions) => trim(name, options, output))
   addExport(topic, output)
@@ -159,7 +159,7 @@ function addExport(topic: Command, output: Output): void {
       'earliest',
     )
     .option('--until <position>', 'stop before this position; same forms as --from', 'latest')
-    .option('--partition <number>', 'only this partition', wholeNumber)
+    .option('--partition <number>', 'only this partition', parseWhole)
     .option('-o, --output <file>', 'file to create (default: standard output)')
     .option('--resume', 'resume an interrupted export into a file')
     .option('--local', 'export what one broker has; works without a majority')

@@ -7,10 +7,10 @@ import { loadConfig } from '../../broker/config/config.ts'
 import { recoveryJson } from '../../services/metadata/port/operation.ts'
 import { asCommandError, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { recoveryText, withRecoveryOptions, type RecoveryOptions } from './cluster.ts'
+import { recoveryText, withRecoveryOptions, type RecoveryFlags } from './cluster.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
-interface Options extends RecoveryOptions {
+interface Options extends RecoveryFlags {
   readonly config?: string
   readonly json?: boolean
 }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { parseDuration, POSITIONS, wholeNumber } from '../process/arguments.ts'
+import { parseDuration, POSITIONS, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText } from '../process/text.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
@@ -85,7 +85,7 @@ export function addWork(program: Command): void {
 }
 
 function count(text: string): number {
-  const number = wholeNumber(text)
+  const number = parseWhole(text)
   if (number < 1 || number > 1_000) throw new InvalidArgumentError('Use a number from 1 to 1000.')
   return number
 }

@@ -2,7 +2,7 @@ import { inSyncNeeded } from '../../base/majority.ts'
 import type { ConditionName } from '../../base/observability/health.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
-import type { BrokerHealth, PartitionView } from './probe.ts'
+import type { HealthEntry, PartitionView } from './probe.ts'
 
 interface Check {
   readonly level: typeof problem
@@ -72,7 +72,7 @@ const CHECKS: readonly Check[] = [
 /** Which partitions refuse writes, and which tolerate fewer failures than they should. */
 export function checkPartitions(
   partitions: readonly PartitionView[],
-  brokers: readonly BrokerHealth[],
+  brokers: readonly HealthEntry[],
 ): readonly Finding[] {
   const findings = CHECKS.flatMap(({ level, applies, text, todo, condition }) => {
     const found = partitions.filter((each) => applies(each, brokers.length))
@@ -88,7 +88,7 @@ export function checkPartitions(
   return [ok('topics', `All ${partitions.length} partitions have a leader and are in sync.`)]
 }
 
-function reportsOf(condition: ConditionName | undefined, brokers: readonly BrokerHealth[]): Finding[] {
+function reportsOf(condition: ConditionName | undefined, brokers: readonly HealthEntry[]): Finding[] {
   return brokers.flatMap(({ id, report }) =>
     (report?.conditions ?? []).flatMap(({ name, message }) =>
       name === condition ? reported('topics', id, name, message) : [],

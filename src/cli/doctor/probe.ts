@@ -6,12 +6,13 @@ import { isDowngrade } from '../client/credentials.ts'
 import { isProblemWith } from '../client/errors.ts'
 import { probeReadiness, withoutKey, type BrokerReadiness } from '../client/probe.ts'
 
-export type BrokerHealth = Schemas['BrokerHealth']
+/** An entry of GET /v1/cluster/health. A part is missing if the broker did not send it. */
+export type HealthEntry = Schemas['BrokerHealth']
 
 /** A broker as the asked broker lists it, with its own view, and its response at its public URL. */
 export interface BrokerView
   extends
-    BrokerHealth,
+    HealthEntry,
     Pick<Schemas['Broker'], 'url' | 'state' | 'reason' | 'pendingStore' | 'version' | 'disk'> {
   readonly own: BrokerReadiness
 }

@@ -5,14 +5,14 @@ import { CommandError, EXIT } from './errors.ts'
 /** Where a consumer group can start. */
 export const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
 
-export function wholeNumber(text: string): number {
+export function parseWhole(text: string): number {
   if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError(`'${text}' is not a whole number.`)
   return Number(text)
 }
 
 export function retrySecondsOption(): Option {
   return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
-    .argParser(wholeNumber)
+    .argParser(parseWhole)
     .default(30)
 }
 

@@ -1,7 +1,15 @@
 // @peculiar/x509 needs this polyfill before it loads.
 import 'reflect-metadata'
 import * as x509 from '@peculiar/x509'
-import { createPrivateKey, KeyObject, randomBytes, webcrypto, X509Certificate } from 'node:crypto'
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  KeyObject,
+  randomBytes,
+  webcrypto,
+  X509Certificate,
+} from 'node:crypto'
 
 /** A certificate and its private key, both in PEM format. */
 export interface KeyPair {
@@ -85,9 +93,8 @@ async function certify(
 ): Promise<KeyPair> {
   const { publicKey, privateKey } = await webcrypto.subtle.generateKey(P_256, true, ['sign'])
   const subject = new x509.Name([{ CN: [{ utf8String: commonName }] }])
-  const keyId = await x509.SubjectKeyIdentifierExtension.create(publicKey)
   const parent = issuer && new x509.X509Certificate(issuer.cert)
-  const parentKeyId = parent?.getExtension(x509.SubjectKeyIdentifierExtension) ?? keyId
+  const ownKey = KeyObject.from(publicKey)
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
     issuer: parent?.subjectName ?? subject,
@@ -95,12 +102,24 @@ async function certify(
     notAfter: new Date(expiresAtMs),
     publicKey,
     signingKey: issuer === undefined ? privateKey : await signingKeyOf(issuer),
-    extensions: [...extensions, keyId, new x509.AuthorityKeyIdentifierExtension(parentKeyId.keyId)],
+    extensions: [
+      ...extensions,
+      new x509.SubjectKeyIdentifierExtension(keyIdOf(ownKey)),
+      new x509.AuthorityKeyIdentifierExtension(keyIdOf(issuer ? createPublicKey(issuer.cert) : ownKey)),
+    ],
   })
   return {
     cert: `${certificate.toString('pem')}\n`,
     key: KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }).toString(),
   }
+}
+
+/** Each version of this command must derive the same id for a CA, or what it issues with that CA would not verify. */
+function keyIdOf(publicKey: KeyObject): string {
+  return createHash('sha256')
+    .update(publicKey.export({ type: 'spki', format: 'der' }))
+    .digest('hex')
+    .slice(0, 40)
 }
 
 function signingKeyOf({ key }: KeyPair): Promise<webcrypto.CryptoKey> {

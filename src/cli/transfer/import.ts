@@ -32,7 +32,7 @@ interface Counts {
 type Batch = readonly [ImportedRecord, ...ImportedRecord[]]
 
 /** About this much is read, and then sent to all its partitions at once. */
-const ROUND_BYTES = 16 * 1024 * 1024
+const ROUND_BYTES = 4 * 1024 * 1024
 const ID_PATTERN = /^[\x21-\x7e]{1,64}$/
 
 /** Reads `file`, or else standard input. Reports the stored records even after a failure. */

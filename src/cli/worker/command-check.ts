@@ -10,7 +10,7 @@ import {
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
-import type { Ending } from './command-process.ts'
+import type { CommandEnding } from './command-process.ts'
 
 const SHELL_COMPLAINT = /: ([^\s:]+): (?:(?:command )?not found|Permission denied|No such file or directory)$/
 const START_HINTS: Readonly<Record<string, string>> = {
@@ -50,7 +50,10 @@ export function setupProblem(program: string): CommandError | undefined {
  * The same for a program that a shell could not start, as in `sh -c './send-mail "$KEY"'`. Only the worker's own arguments
  * count, because a record that names a program must not be able to stop the worker.
  */
-export function innerProblem(args: readonly string[], { code, stderr }: Ending): CommandError | undefined {
+export function innerProblem(
+  args: readonly string[],
+  { code, stderr }: CommandEnding,
+): CommandError | undefined {
   const name = code === 126 || code === 127 ? SHELL_COMPLAINT.exec(stderr.trimEnd())?.[1] : undefined
   const isNamed = name !== undefined && args.some((arg) => arg.split(/[\s;|&()'"]/).includes(name))
   return isNamed ? setupProblem(name) : undefined

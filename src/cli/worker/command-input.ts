@@ -6,7 +6,7 @@ export interface CommandInput {
   readonly input: Uint8Array | string
 }
 
-export function idOf({ partition, offset }: GroupRecord): string {
+export function recordId({ partition, offset }: GroupRecord): string {
   return `${partition}@${offset}`
 }
 
@@ -39,7 +39,7 @@ export function recordInput(record: GroupRecord): CommandInput {
 }
 
 export function batchInput(records: GroupBatch): CommandInput {
-  const lines = records.map((record) => `{"id":"${idOf(record)}",${recordLine(record).slice(1)}\n`)
+  const lines = records.map((record) => `{"id":"${recordId(record)}",${recordLine(record).slice(1)}\n`)
   return {
     variables: topicVariables(records[0] as GroupRecord),
     input: escapeLineSeparators(lines.join('')),

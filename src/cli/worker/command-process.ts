@@ -35,7 +35,7 @@ export interface Launch {
   readonly onAnswers: (lines: string) => void
 }
 
-export interface Ending {
+export interface CommandEnding {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
   /** The end of standard error. */
@@ -48,7 +48,7 @@ export interface Ending {
 /** One run of a command, with all processes that it starts. */
 export class CommandProcess {
   /** Rejects if the command cannot be started. */
-  readonly ended: Promise<Ending>
+  readonly ended: Promise<CommandEnding>
   readonly #watch: GuardedRun
   #pid: number | undefined
   #hasExited = false
@@ -81,7 +81,7 @@ export class CommandProcess {
     this.#watch.kill()
   }
 
-  async #run(launch: Launch, runId: string): Promise<Ending> {
+  async #run(launch: Launch, runId: string): Promise<CommandEnding> {
     const { pipes, out, err, isOutputNeeded, onAnswers } = launch
     const child = await this.#spawn(launch, runId).catch((error: unknown) => {
       for (const socket of pipes?.ours ?? []) socket.destroy()

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
-import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
-import { CommandProcess, Guard, type Ending } from './command-process.ts'
+import { batchInput, recordId, inheritedVariables, recordInput } from './command-input.ts'
+import { CommandProcess, Guard, type CommandEnding } from './command-process.ts'
 import { Pipes } from './pipes.ts'
 import { BatchResults, exitResult, givenBack, STOPPING, type Report, type Result } from './record-results.ts'
 import type { WorkerOutput, WorkerStop } from './worker-output.ts'
@@ -66,7 +66,7 @@ export class RecordCommand {
     const batch = new BatchResults(records, this.#stop.signal, report)
     const { variables, input } =
       this.#options.batch === undefined ? recordInput(records[0] as GroupRecord) : batchInput(records)
-    let ending: Ending
+    let ending: CommandEnding
     try {
       ending = await this.#execute(batch, { ...this.#inherited, ...variables, SYNOD_URL: brokerUrl }, input)
     } catch (error) {
@@ -84,7 +84,11 @@ export class RecordCommand {
     batch.end(byExit === STOPPING ? byExit : (rest ?? byExit))
   }
 
-  async #execute(batch: BatchResults, env: NodeJS.ProcessEnv, input: Uint8Array | string): Promise<Ending> {
+  async #execute(
+    batch: BatchResults,
+    env: NodeJS.ProcessEnv,
+    input: Uint8Array | string,
+  ): Promise<CommandEnding> {
     const { records } = batch
     const { out, err, limits } = this.#output
     const isJson = this.#options.json === true
@@ -129,7 +133,7 @@ export class RecordCommand {
   }
 
   /** A failure counts only if the worker is in order. */
-  async #exitResult(ending: Ending, recordCount: number): Promise<Result> {
+  async #exitResult(ending: CommandEnding, recordCount: number): Promise<Result> {
     const result = exitResult(ending, recordCount)
     if (result.outcome !== 'failed') return result
     const problem = setupProblem(this.#program) ?? innerProblem(this.#words, ending)
@@ -146,7 +150,7 @@ export class RecordCommand {
 
 /** In an ordered group, whose records have a fence, two commands must not even share a partition. */
 function overlaps(some: GroupBatch, others: GroupBatch): boolean {
-  const placeOf = (record: GroupRecord) => (record.fence === undefined ? idOf(record) : record.partition)
+  const placeOf = (record: GroupRecord) => (record.fence === undefined ? recordId(record) : record.partition)
   const places = new Set(some.map(placeOf))
   return others.some((record) => places.has(placeOf(record)))
 }

@@ -4,8 +4,8 @@ import { jsonLine } from '../../base/json-line.ts'
 import { parseDuration } from '../process/arguments.ts'
 import { EXIT } from '../process/errors.ts'
 import { durationText, printable } from '../process/text.ts'
-import { idOf } from './command-input.ts'
-import type { Ending } from './command-process.ts'
+import { recordId } from './command-input.ts'
+import type { CommandEnding } from './command-process.ts'
 
 export interface Result {
   readonly outcome: 'done' | 'failed' | 'parked' | 'released' | 'lost'
@@ -27,7 +27,7 @@ const TRAILER =
 const PANIC = /^(?:panic|fatal error): /
 
 /** The result for the records that the command has not answered by itself. */
-export function exitResult({ code, signal, stderr }: Ending, recordCount: number): Result {
+export function exitResult({ code, signal, stderr }: CommandEnding, recordCount: number): Result {
   if (code === 0) return { outcome: 'done' }
   const ending = signal === null ? `exit code ${code}` : `killed by ${signal}`
   const message = messageIn(stderr)
@@ -117,7 +117,7 @@ export class BatchResults {
 
   constructor(records: GroupBatch, stop: AbortSignal, report: Report) {
     this.records = records
-    this.answers = new Answers(records.map(idOf))
+    this.answers = new Answers(records.map(recordId))
     this.#open = new Set(records)
     this.#stop = stop
     this.#report = report
@@ -132,7 +132,7 @@ export class BatchResults {
     this.answers.add(lines)
     const results: [GroupRecord, Result][] = []
     for (const record of this.#open) {
-      const named = this.answers.named.get(idOf(record))
+      const named = this.answers.named.get(recordId(record))
       if (named === undefined || record.signal.aborted || this.#isBehind) {
         if (record.fence === undefined) continue
         break
@@ -147,7 +147,7 @@ export class BatchResults {
   end(others: Result): void {
     this.#report(
       this.open.map((record) => {
-        const result = this.answers.named.get(idOf(record)) ?? others
+        const result = this.answers.named.get(recordId(record)) ?? others
         const aborted = abortResult(record)
         // Finished work is worth an ack even after its lease was lost.
         const isKept = aborted === undefined || (aborted.outcome === 'lost' && result.outcome === 'done')
@@ -186,5 +186,5 @@ function abortResult({ signal }: GroupRecord): Result | undefined {
 export function resultLine(record: GroupRecord, { outcome, reason }: Result, isJson: boolean): string {
   const { partition, offset, attempt } = record
   if (isJson) return jsonLine({ partition, offset, attempt, outcome, reason })
-  return `${idOf(record)} ${outcome}${attempt > 1 ? ` on attempt ${attempt}` : ''}${reason === undefined ? '' : `: ${reason}`}\n`
+  return `${recordId(record)} ${outcome}${attempt > 1 ? ` on attempt ${attempt}` : ''}${reason === undefined ? '' : `: ${reason}`}\n`
 }

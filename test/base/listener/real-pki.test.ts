@@ -118,7 +118,7 @@ test('an intermediate CA alone is a trust anchor in every CA file, and its sibli
       return (await runSynod(['doctor', '--url', url], { SYNOD_CA_FILE: pki.file(team.cert) })).out
     }
     // The command reads the response, which is not that of a broker.
-    assert.match(await doctor(own), /"anonymous" is not valid JSON/)
+    assert.match(await doctor(own), /the response is not JSON/)
     assert.match(await doctor(stranger), /is not signed by a CA in/)
   })
 })

@@ -17,7 +17,7 @@ import {
   listKeys,
   relativeText,
   rightsFields,
-  timeText,
+  momentText,
   warnIfBehind,
   warningText,
   type Field,
@@ -126,7 +126,7 @@ export function addToken(program: Command, output: Output): void {
       const body = given({ grants, subject, expiresInMs })
       const created = await dataOf(cluster.api.POST('/v1/tokens', { body }))
       if (json === true) return output.line(JSON.stringify(created))
-      output.note(`Created a token that expires at ${timeText(created.expiresAt)}.`)
+      output.note(`Created a token that expires at ${momentText(created.expiresAt)}.`)
       output.line(outColors.cyan(created.token))
     })
 }
@@ -248,8 +248,8 @@ function keyFields(key: Schemas['KeyDetails']): Field[] {
   return [
     ['id', key.id],
     ...rightsFields(key),
-    ['created', key.createdAt && timeText(key.createdAt)],
-    ['last used', key.lastUsedAt && timeText(key.lastUsedAt)],
+    ['created', key.createdAt && momentText(key.createdAt)],
+    ['last used', key.lastUsedAt && momentText(key.lastUsedAt)],
   ]
 }
 

@@ -22,7 +22,7 @@ export function rightsFields({
   return [
     ['grants', grants.join(' ') || 'none'],
     ['limits', limitsText(limits) || undefined],
-    ['expires', expiresAt === undefined ? 'never' : timeText(expiresAt)],
+    ['expires', expiresAt === undefined ? 'never' : momentText(expiresAt)],
   ]
 }
 
@@ -53,7 +53,7 @@ export function limitsText(limits: Readonly<Record<string, number>>): string {
 }
 
 /** '2030-01-31 12:00 UTC (in 90 days)'. */
-export function timeText(time: string): string {
+export function momentText(time: string): string {
   return `${time.slice(0, 16).replace('T', ' ')} UTC (${relativeText(time)})`
 }
 

@@ -3,7 +3,7 @@ import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
 import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
-import { POSITIONS, setting, wholeNumber } from '../../process/arguments.ts'
+import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
@@ -42,7 +42,7 @@ export function addGroup(program: Command, output: Output): void {
     .option(
       '--partition <number>',
       'move only this partition; can be repeated',
-      (text, before: number[] | undefined) => [...(before ?? []), wholeNumber(text)],
+      (text, before: number[] | undefined) => [...(before ?? []), parseWhole(text)],
     )
     .option('--dry-run', 'show the effect, but change nothing')
   add('pause', 'stop delivering records', (run: GroupRun) => setPaused(run, true))
