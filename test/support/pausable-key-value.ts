@@ -1,11 +1,5 @@
-import type {
-  KeyRange,
-  KeyValue,
-  WriteOperation,
-  Pair,
-  Scan,
-} from '../../src/replication/storage/key-value.ts'
-import { MemoryKeyValue } from '../../src/replication/storage/memory-key-value.ts'
+import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../../src/replication/storage/key-value.ts'
+import { MemoryKeyValue } from './memory-key-value.ts'
 
 /** An in-memory database whose writes a test can delay or fail. */
 export class PausableKeyValue implements KeyValue {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
+import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import {
   memoryDisk,
   openMemoryStore,
   type MemoryDisk,
-} from '../../../src/replication/storage/memory-log-store.ts'
+} from '../../support/memory-log-store.ts'
 import { type GroupId } from '../../../src/base/ids.ts'
 import { flipText } from '../../support/flip.ts'
 import { GROUP, OTHER, persist, SampleLog, startStore, TestHost } from './samples.ts'

@@ -2,7 +2,7 @@ import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
-import { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
+import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import { MemoryNotes } from '../../../src/replication/storage/notes.ts'
 import { storeId, type BrokerId, type Replica, type StoreId } from '../../../src/base/ids.ts'
 import type { EventQueue } from '../../support/event-queue.ts'

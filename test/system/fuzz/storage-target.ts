@@ -5,8 +5,8 @@ import type { JournaledStore } from '../../../src/replication/storage/journaled-
 import type { KeyValue, WriteOperation, Pair } from '../../../src/replication/storage/key-value.ts'
 import { IDENTITY_KEY } from '../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../src/replication/storage/log-store.ts'
-import { openMemoryStore, type MemoryDisk } from '../../../src/replication/storage/memory-log-store.ts'
-import { MemoryKeyValue } from '../../../src/replication/storage/memory-key-value.ts'
+import { openMemoryStore, type MemoryDisk } from '../../support/memory-log-store.ts'
+import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import {
   DamagedEntryError,
   DamagedIndexError,

@@ -5,7 +5,7 @@ import type { JournalWriter } from '../journal/journal-writer.ts'
 import type { KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { StoreTuning } from '../options.ts'
-import { Throttle, type ThrottleOptions } from './throttle.ts'
+import { Throttle, type ThrottleOptions } from './background-pace.ts'
 
 /** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80

@@ -6,7 +6,7 @@ import { isDamaged } from '../read/entry-reader.ts'
 import type { StoreReader } from '../read/store-reader.ts'
 import { TrimmedSlotError } from '../storage-errors.ts'
 import { groupOf, type GroupIncarnations } from './group-incarnations.ts'
-import { Throttle, type ThrottleOptions } from './throttle.ts'
+import { Throttle, type ThrottleOptions } from './background-pace.ts'
 
 /** Bytes read between two pauses. */
 const PAGE_BYTES = 512 * 1024

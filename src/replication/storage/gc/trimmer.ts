@@ -2,7 +2,7 @@ import type { GroupLog } from '../index/group-log.ts'
 import { scanPages, type KeyValue, type WriteOperation } from '../key-value.ts'
 import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import { marksEnd, readMarkRow } from '../index/mark-rows.ts'
+import { marksEnd, readMarkRow } from '../index/location-rows.ts'
 import { readPartRow, readRun, runBytes } from '../index/rows.ts'
 
 /** Checkpoint parts examined per group and step. A group has at most four checkpoints. */

@@ -21,7 +21,7 @@ import {
   runKey,
 } from '../keys.ts'
 import { DamagedIndexError, DamagedStoreError } from '../storage-errors.ts'
-import { markPuts } from './mark-rows.ts'
+import { markPuts } from './location-rows.ts'
 import {
   encodeApplied,
   encodeDeleted,

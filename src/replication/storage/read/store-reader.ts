@@ -12,7 +12,7 @@ import type { DamageReport, OffsetMark } from '../log-store.ts'
 import type { StoreOptions } from '../options.ts'
 import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-errors.ts'
 import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
-import { findTime, readMarks } from './mark-reader.ts'
+import { findTime, readMarks } from './location-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
 import { slotAfter, type SlotRange } from './run-reader.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { recordKey } from '../../../../src/replication/storage/keys.ts'
-import { memoryDisk } from '../../../../src/replication/storage/memory-log-store.ts'
+import { memoryDisk } from '../../../support/memory-log-store.ts'
 import type { StoreFiles } from '../../../../src/replication/storage/options.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { eventually } from '../../../support/eventually.ts'

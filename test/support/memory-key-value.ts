@@ -1,6 +1,6 @@
-import { asBuffer } from '../../base/codec/bytes.ts'
-import { invariant } from '../../base/invariant.ts'
-import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from './key-value.ts'
+import { asBuffer } from '../../src/base/codec/bytes.ts'
+import { invariant } from '../../src/base/invariant.ts'
+import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../../src/replication/storage/key-value.ts'
 
 /**
  * An in-memory database for tests and simulators. Keys are latin1 strings, which sort like their bytes. Closing keeps

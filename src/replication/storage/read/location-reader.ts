@@ -4,7 +4,7 @@ import { scanPages, type Pair } from '../key-value.ts'
 import { groupRange, INDEX_TAG, markKey } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import { marksEnd, MARKS_PER_ROW, readMarkRow } from '../index/mark-rows.ts'
+import { marksEnd, MARKS_PER_ROW, readMarkRow } from '../index/location-rows.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 /**

@@ -1,8 +1,8 @@
-import { MemoryIdentityFile } from './identity.ts'
-import { JournaledStore } from './journaled-store.ts'
+import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
+import { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
 import { MemoryKeyValue } from './memory-key-value.ts'
-import { MemoryNotes } from './notes.ts'
-import type { StoreFiles, StoreOptions } from './options.ts'
+import { MemoryNotes } from '../../src/replication/storage/notes.ts'
+import type { StoreFiles, StoreOptions } from '../../src/replication/storage/options.ts'
 
 /** The persistent state of an in-memory store. Open it again to simulate a restart. */
 export interface MemoryDisk extends StoreFiles {
