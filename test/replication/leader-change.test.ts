@@ -12,6 +12,16 @@ test('an append that finds the leader dead waits for the next one', async (t) =>
   assert.notEqual(receipt.leader, leader)
 })
 
+test('a leader that restarts at once and then hangs in its startup is replaced', async (t) => {
+  const { cluster, topic, leader, follower } = await withTopic(t)
+  await cluster.kill(leader)
+  cluster.disk(leader).journal.pause()
+  // It answers on its lanes, but sends no heartbeat.
+  await cluster.open(leader)
+  const receipt = await cluster.finish(cluster.append(follower, topic, 'after'))
+  assert.notEqual(receipt.leader, leader)
+})
+
 test('without a majority an append is refused as such after a while, and what was stored stays readable', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'before'))

@@ -167,6 +167,11 @@ class MemoryConnection {
     }
   }
 
+  /** Whether a packet is on its way back to the dialer. On a lane, that is a response or a keepalive. */
+  get isResponding(): boolean {
+    return this.dialer.packets.length > 0
+  }
+
   /** Both ends learn of it at once, and the packets on their way are lost. */
   reset(): void {
     this.forget()

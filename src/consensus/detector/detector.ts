@@ -156,10 +156,16 @@ export class Detector {
     return this.#nowMs - state.heartbeatAtMs <= this.#tuning.suspectMs
   }
 
-  /** Any message counts as a sign of life. */
-  onHeard(peer: BrokerId, nowMs: number): void {
+  /** Any message counts as a sign of life. `bootId` names the process that sent it, if that is known. */
+  onHeard(peer: BrokerId, nowMs: number, bootId?: string): void {
     const state = this.#peers.get(peer)
-    if (state !== undefined) this.#hear(state, nowMs)
+    if (state === undefined) return
+    this.#hear(state, nowMs)
+    if (bootId === undefined || state.bootId === '' || state.bootId === bootId) return
+    // A starting process answers on its lanes long before its first heartbeat. It must not pass for the old one, which
+    // may have been a leader.
+    state.bootId = ''
+    state.report = { ...state.report, heard: [], store: undefined }
   }
 
   #hear(state: PeerState, nowMs: number): void {

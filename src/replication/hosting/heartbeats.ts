@@ -161,8 +161,8 @@ export class Heartbeats {
     this.#ticker.stop()
   }
 
-  heard(peer: BrokerId): void {
-    this.#options.detector.onHeard(peer, this.#options.clock.nowMs())
+  heard(peer: BrokerId, bootId?: string): void {
+    this.#options.detector.onHeard(peer, this.#options.clock.nowMs(), bootId)
   }
 
   refused(peer: BrokerId): void {

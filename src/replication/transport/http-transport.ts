@@ -114,7 +114,7 @@ export class HttpTransport implements Transport {
     this.#incoming = new IncomingLanes({
       context,
       handlers,
-      onHeard: (peer) => this.#onHeard(peer),
+      onHeard: (peer, bootId) => this.#onHeard(peer, bootId),
       onArrived: (peer) => this.#links.get(peer)?.open(),
     })
     const endpoints = new InternalEndpoints({ context, secrets, handlers, incoming: this.#incoming })
@@ -177,10 +177,10 @@ export class HttpTransport implements Transport {
     return this.#links.get(peer)
   }
 
-  #onHeard(peer: BrokerId): void {
+  #onHeard(peer: BrokerId, bootId: string): void {
     const link = this.#links.get(peer)
-    if (link === undefined) this.#handlers?.onHeard(peer)
-    else link.heard()
+    if (link === undefined) this.#handlers?.onHeard(peer, bootId)
+    else link.heard(bootId)
   }
 
   /** Opens and closes links to match the current peers. */
@@ -198,7 +198,7 @@ export class HttpTransport implements Transport {
         peer: broker,
         place,
         context: this.#context,
-        onHeard: () => this.#handlers?.onHeard(broker),
+        onHeard: (bootId) => this.#handlers?.onHeard(broker, bootId),
         onRefused: () => this.#handlers?.onRefused(broker),
         onBlocked: (isBlocked) => this.#handlers?.onBlocked?.(broker, isBlocked),
         onDuplicateBrokerId: (detail) => this.#handlers?.onDuplicateBrokerId(detail),

@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryKeyValue } from '../../support/memory-key-value.ts'
-import {
-  memoryDisk,
-  openMemoryStore,
-  type MemoryDisk,
-} from '../../support/memory-log-store.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../support/memory-log-store.ts'
 import { type GroupId } from '../../../src/base/ids.ts'
 import { flipText } from '../../support/flip.ts'
 import { GROUP, OTHER, persist, SampleLog, startStore, TestHost } from './samples.ts'

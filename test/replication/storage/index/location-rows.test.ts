@@ -3,7 +3,11 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { INDEX_TAG, markKey } from '../../../../src/replication/storage/keys.ts'
 import type { OffsetMark } from '../../../../src/replication/storage/log-store.ts'
-import { markPuts, MARKS_PER_ROW, readMarkRow } from '../../../../src/replication/storage/index/location-rows.ts'
+import {
+  markPuts,
+  MARKS_PER_ROW,
+  readMarkRow,
+} from '../../../../src/replication/storage/index/location-rows.ts'
 import { memoryDisk } from '../../../support/memory-log-store.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'

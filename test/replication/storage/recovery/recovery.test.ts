@@ -11,11 +11,7 @@ import {
   runKey,
 } from '../../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../../src/replication/storage/log-store.ts'
-import {
-  memoryDisk,
-  openMemoryStore,
-  type MemoryDisk,
-} from '../../../support/memory-log-store.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../support/memory-log-store.ts'
 import { MemoryKeyValue } from '../../../support/memory-key-value.ts'
 import type { StoreTuning } from '../../../../src/replication/storage/options.ts'
 import { encodeFloor, readFloor } from '../../../../src/replication/storage/index/rows.ts'

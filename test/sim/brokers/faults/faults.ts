@@ -60,13 +60,16 @@ function shutDown(tools: Tools): void {
   startLater(tools, broker)
 }
 
-/** Usually resets connections. Sometimes a firewall forgets them, and only their silence tells. */
+/**
+ * Usually resets connections. Sometimes a firewall forgets them, and only their silence tells. It prefers those with a
+ * response on its way: a lane that breaks often waits longer before it reconnects, so idle victims would only quieten the run.
+ */
 function breakLanes({ context, random, any, note }: Tools): void {
   const a = any().id
   const b = any().id
   const isSilent = random.chance(0.1)
   for (const connection of context.board.between(a, b)) {
-    if (random.chance(0.5)) continue
+    if (!connection.isResponding && random.chance(0.9)) continue
     if (isSilent) connection.forget()
     else connection.reset()
   }
