@@ -77,7 +77,7 @@ export function heartbeatFigures(brokerCount: number): HeartbeatFigures {
 export function encodedHeartbeat(brokerCount: number): Buffer {
   const bootId = 'b'.repeat(UUID_LENGTH)
   const storeId = 'a'.repeat(32) as StoreId
-  const walSeq = 1_000_000_000
+  const lsn = 1_000_000_000
   const heartbeat: Heartbeat = {
     bootId,
     sequence: 10_000_000,
@@ -89,11 +89,11 @@ export function encodedHeartbeat(brokerCount: number): Buffer {
     full: false,
     store: {
       storeId,
-      starts: Array.from({ length: STARTS_MAX }, () => ({ bootId, recovered: walSeq })),
-      durableLsn: walSeq,
+      starts: Array.from({ length: STARTS_MAX }, () => ({ bootId, recovered: lsn })),
+      durableLsn: lsn,
       isFenced: false,
       view: { bootId, lost: 0 },
-      seen: Array.from({ length: GOSSIP_MAX }, () => ({ storeId, bootId, walSeq })),
+      seen: Array.from({ length: GOSSIP_MAX }, () => ({ storeId, bootId, lsn })),
     },
   }
   return toBytes(HEARTBEAT, heartbeat)

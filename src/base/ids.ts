@@ -48,12 +48,12 @@ export function topicId(value: string): TopicId {
 }
 
 /** A member of a group: a broker, and the store that it had when it was added. */
-export interface Replica {
+export interface ReplicaId {
   readonly broker: BrokerId
   readonly store: StoreId
 }
 
-export function sameReplica(a: Replica, b: Replica): boolean {
+export function sameReplica(a: ReplicaId, b: ReplicaId): boolean {
   return a.broker === b.broker && a.store === b.store
 }
 

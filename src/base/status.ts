@@ -1,4 +1,4 @@
-import type { BrokerId, Replica } from './ids.ts'
+import type { BrokerId, ReplicaId } from './ids.ts'
 import type { Member } from './topic.ts'
 
 /** A member with its live state, as this broker sees it. */
@@ -45,7 +45,7 @@ export interface PaxosState {
   readonly acceptedSlot: number
   readonly chosen: number
   readonly highWatermark: number
-  readonly voters: readonly Replica[]
+  readonly voters: readonly ReplicaId[]
   /** A leader lists all replicas, a follower only itself. */
   readonly replicas: readonly VoterProgress[]
 }

@@ -1,5 +1,5 @@
 import type { LevelRange } from './feature-level.ts'
-import type { BrokerId, GroupId, Replica, TopicId } from './ids.ts'
+import type { BrokerId, GroupId, ReplicaId, TopicId } from './ids.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
@@ -27,7 +27,7 @@ export interface PartitionPlacement {
   /** The number of that configuration; 1 for a new partition. */
   readonly configuration: number
   /** The same voters with their stores. If undefined, the brokers' registered stores apply. */
-  readonly voters?: readonly Replica[] | undefined
+  readonly voters?: readonly ReplicaId[] | undefined
   /**
    * Future replicas, which pull the log without voting. After its promotion was requested, a learner stays listed until
    * a later configuration is recorded, because the request may still succeed.

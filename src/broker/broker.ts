@@ -3,7 +3,6 @@ import { uptime } from 'node:os'
 import { join } from 'node:path'
 import { EventEmitter } from 'node:events'
 import { IncompatibleVersionError } from '../base/feature-level.ts'
-import { httpUrl } from '../base/http-url.ts'
 import type { BrokerId } from '../base/ids.ts'
 import { isLoopback } from '../base/loopback.ts'
 import { Composition } from './composition.ts'
@@ -36,7 +35,7 @@ import { Ticker } from '../base/time/ticker.ts'
 import { readText } from '../replication/storage/folder.ts'
 import { parseIdentity } from '../replication/storage/identity.ts'
 import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
-import type { LevelLogStore } from '../replication/storage/leveldb/level-log-store.ts'
+import type { JournaledStore } from '../replication/storage/journaled-store.ts'
 import type { Recovery, RecoveryRequest } from '../services/metadata/port/operation.ts'
 import { VERSION } from '../base/version.ts'
 
@@ -97,7 +96,7 @@ export async function recoverUnsafely(config: BrokerConfig, request: RecoveryReq
 
 /** These exist before the broker, because opening the store is asynchronous. */
 interface Parts {
-  readonly store: LevelLogStore
+  readonly store: JournaledStore
   readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>
   readonly secrets: BrokerSecrets
   readonly logger: Logger
@@ -381,4 +380,8 @@ function asError(error: unknown): Error {
 /** These errors are not bugs, so a stack trace would only bury their message. */
 function needsOperator(error: unknown): error is Error {
   return [IncompatibleVersionError, DamagedStoreError, DataFolderError].some((kind) => error instanceof kind)
+}
+/** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
+function httpUrl({ host, port }: { readonly host: string; readonly port: number }, hasTls = false): string {
+  return `${hasTls ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeFolder, readText } from '../replication/storage/folder.ts'
 import { parseIdentity } from '../replication/storage/identity.ts'
-import { LevelLogStore, type LevelStoreOptions } from '../replication/storage/leveldb/level-log-store.ts'
+import type { JournaledStore } from '../replication/storage/journaled-store.ts'
+import { openLevelStore, type LevelStoreOptions } from '../replication/storage/leveldb/level-log-store.ts'
 import type { StoreIdentity } from '../replication/storage/log-store.ts'
 import { NotesOnDisk } from '../replication/storage/notes.ts'
 import { setStoreAside } from '../replication/storage/recovery/set-aside.ts'
@@ -23,10 +24,10 @@ export interface OpenStoreOptions extends LevelStoreOptions {
 /**
  * Opens a broker's store. A store that is unusable or fenced is set aside and replaced by an empty one, which cannot
  * vote until the controller admits it. That happens only if the cluster works without this broker, because the same
- * damage may have hit every broker. Errors: as `LevelLogStore.open`, and `DataFolderError` if the folder does not
+ * damage may have hit every broker. Errors: as `openLevelStore`, and `DataFolderError` if the folder does not
  * hold the expected cluster.
  */
-export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<LevelLogStore> {
+export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<JournaledStore> {
   await makeFolder(folder)
   const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
   // Checked before the store is opened, so that a wrong folder is neither formatted nor set aside.
@@ -63,11 +64,11 @@ async function openOrReplace(
   folder: string,
   present: StoreIdentity | undefined,
   options: OpenStoreOptions,
-): Promise<LevelLogStore> {
+): Promise<JournaledStore> {
   const { hasPeers, expectedClusterId, canBeRebuilt, warn, ...storeOptions } = options
   let damage = hasPeers ? await fencedReason(folder, present?.storeId) : undefined
   try {
-    if (damage === undefined) return await LevelLogStore.open(folder, storeOptions)
+    if (damage === undefined) return await openLevelStore(folder, storeOptions)
   } catch (error) {
     if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
     damage = error.message
@@ -77,7 +78,7 @@ async function openOrReplace(
       `${damage} The store was left in place, because no seed has a working majority to rebuild it from. Start the other brokers first; if they report the same, restore the missing files or a backup.`,
     )
   warn(`${damage} The store is set aside as ${await replace(folder, present?.storeId ?? 'unknown')}.`)
-  return LevelLogStore.open(folder, storeOptions)
+  return openLevelStore(folder, storeOptions)
 }
 
 /**

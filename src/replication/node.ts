@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { crc32 } from 'node:zlib'
-import type { BrokerId, Replica as ReplicaId } from '../base/ids.ts'
+import type { BrokerId, ReplicaId } from '../base/ids.ts'
 import { Conditions } from '../base/observability/conditions.ts'
 import type { Logger } from '../base/observability/logger.ts'
 import type { Metrics } from '../base/observability/metrics.ts'

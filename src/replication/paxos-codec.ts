@@ -7,7 +7,7 @@ import {
   type EntryKind,
   type StateRecord,
 } from '../consensus/paxos/state.ts'
-import type { BrokerId, Replica, Slot, StoreId } from '../base/ids.ts'
+import type { BrokerId, ReplicaId, Slot, StoreId } from '../base/ids.ts'
 import { MalformedBytesError, type ByteReader, type ByteWriter } from '../base/codec/bytes.ts'
 import { branded, fixedText, listOf, struct, u8, u16, u32, u64, type Layout } from '../base/codec/layout.ts'
 
@@ -70,7 +70,7 @@ export const ENTRY: Layout<Entry> = {
   },
 }
 
-const REPLICA = struct<Replica>({
+const REPLICA = struct<ReplicaId>({
   broker: branded<BrokerId>(u16),
   store: branded<StoreId>(fixedText(16, 'hex')),
 })

@@ -94,9 +94,12 @@ test('a page and a time whose index rows are damaged come from another broker; t
   await cluster.pass(SETTLED_MS)
   await cluster.stop(id)
   const { index } = cluster.disk(id)
-  const marks = await index.scan({ ...groupRange(INDEX_TAG.MARK, topic.partitions[0]!.group), countMax: 9 })
-  assert.ok(marks.length > 0)
-  for (const mark of marks) await putFlipped(index, mark, 6)
+  const locations = await index.scan({
+    ...groupRange(INDEX_TAG.LOCATION, topic.partitions[0]!.group),
+    countMax: 9,
+  })
+  assert.ok(locations.length > 0)
+  for (const location of locations) await putFlipped(index, location, 6)
   await cluster.open(id)
   await cluster.allReady()
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second'])

@@ -8,8 +8,7 @@ import { Snapshots } from '../../src/replication/replica/snapshots.ts'
 import { Loop } from '../../src/replication/replica/loop.ts'
 import { Replica } from '../../src/replication/replica/replica.ts'
 import type { StateMachine } from '../../src/replication/replica/state-machine.ts'
-import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
-import { openMemoryStore } from '../support/memory-log-store.ts'
+import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../support/memory-log-store.ts'
 import { brokerId, groupId, NO_SLOT, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { ADMITTED } from '../support/admitted.ts'
 import { PausableKeyValue } from '../support/pausable-key-value.ts'
@@ -57,7 +56,7 @@ export async function openHost(options: LoneOptions = {}) {
   const sent: Sent[] = []
   const opened: { loop?: Loop } = {}
   const store = await openMemoryStore(
-    { journal, index: new PausableKeyValue(), identity: new MemoryIdentityFile() },
+    { journal, index: new PausableKeyValue(), identity: new MemoryIdentityFile(), notes: new MemoryNotes() },
     {
       brokerId: SELF.broker,
       randomStoreId: () => SELF.store,

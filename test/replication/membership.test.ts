@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId, storeId, type Replica } from '../../src/base/ids.ts'
+import { brokerId, storeId, type ReplicaId } from '../../src/base/ids.ts'
 import type { PartitionPlacement, Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
@@ -12,7 +12,7 @@ function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPla
   return altered
 }
 
-function replicasOf(cluster: TestCluster, ids: readonly number[]): Replica[] {
+function replicasOf(cluster: TestCluster, ids: readonly number[]): ReplicaId[] {
   return ids.map((id) => {
     const info = cluster.brokers[0]!.control.group.metadata.broker(brokerId(id))
     assert.ok(info !== undefined)

@@ -1,8 +1,44 @@
-import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
+import type { IdentityFile } from '../../src/replication/storage/identity.ts'
 import { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
 import { MemoryKeyValue } from './memory-key-value.ts'
-import { MemoryNotes } from '../../src/replication/storage/notes.ts'
+import type { StoreIdentity } from '../../src/replication/storage/log-store.ts'
+import type { NoteName, Notes } from '../../src/replication/storage/notes.ts'
 import type { StoreFiles, StoreOptions } from '../../src/replication/storage/options.ts'
+
+export class MemoryIdentityFile implements IdentityFile {
+  #identity: StoreIdentity | undefined
+
+  async read(): Promise<StoreIdentity | undefined> {
+    return this.#identity
+  }
+
+  async write(identity: StoreIdentity): Promise<void> {
+    this.#identity = identity
+  }
+}
+
+export class MemoryNotes implements Notes {
+  readonly #contents = new Map<NoteName, string>()
+
+  async read(name: NoteName): Promise<unknown> {
+    const text = this.#contents.get(name)
+    return text === undefined ? undefined : JSON.parse(text)
+  }
+
+  async write(name: NoteName, content: unknown): Promise<void> {
+    this.#contents.set(name, JSON.stringify(content))
+  }
+
+  async remove(name: NoteName): Promise<void> {
+    this.#contents.delete(name)
+  }
+
+  copy(): MemoryNotes {
+    const copy = new MemoryNotes()
+    for (const [name, text] of this.#contents) copy.#contents.set(name, text)
+    return copy
+  }
+}
 
 /** The persistent state of an in-memory store. Open it again to simulate a restart. */
 export interface MemoryDisk extends StoreFiles {

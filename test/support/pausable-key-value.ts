@@ -1,4 +1,10 @@
-import type { KeyRange, KeyValue, WriteOperation, Pair, Scan } from '../../src/replication/storage/key-value.ts'
+import type {
+  KeyRange,
+  KeyValue,
+  WriteOperation,
+  Pair,
+  Scan,
+} from '../../src/replication/storage/key-value.ts'
 import { MemoryKeyValue } from './memory-key-value.ts'
 
 /** An in-memory database whose writes a test can delay or fail. */

@@ -12,11 +12,9 @@ import type { Logger } from '../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../src/base/observability/stages.ts'
 import type { Metadata } from '../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
-import { decodeBody, encodeBody, json } from '../../src/replication/routing/call.ts'
-import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
+import { decodeBody, encodeBody, jsonCodec } from '../../src/replication/routing/call.ts'
 import type { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
-import { openMemoryStore } from './memory-log-store.ts'
-import { MemoryNotes } from '../../src/replication/storage/notes.ts'
+import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from './memory-log-store.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { TestTransport, type MemoryNetwork } from './memory-network.ts'
@@ -154,9 +152,9 @@ export class TestBroker {
 
   /** Serves a call as if another broker had sent it, and returns the JSON part of the reply. */
   async serve(kind: string, group: number, value: unknown, ...bytes: Uint8Array[]): Promise<unknown> {
-    const body = Buffer.concat([encodeBody(json(), value), ...bytes])
+    const body = Buffer.concat([encodeBody(jsonCodec(), value), ...bytes])
     const reply = await this.node.router.calls.serve({ kind, group: group as GroupId, body }, 5_000)
-    return decodeBody(json(), reply).value
+    return decodeBody(jsonCodec(), reply).value
   }
 
   /** Joins the cluster and registers this broker. `isReady` is true afterwards. */

@@ -4,7 +4,7 @@ import { DEFAULT_TUNING } from '../../../src/consensus/paxos/options.ts'
 import { Paxos } from '../../../src/consensus/paxos/paxos.ts'
 import { Rules } from '../../../src/consensus/paxos/rules.ts'
 import { initialState, type Entry, type StateRecord } from '../../../src/consensus/paxos/state.ts'
-import { brokerId, slot, storeId, type Replica } from '../../../src/base/ids.ts'
+import { brokerId, slot, storeId, type ReplicaId } from '../../../src/base/ids.ts'
 import type { Situation } from './actions.ts'
 
 export type Persist = Extract<Effect, { kind: 'persist' }>
@@ -29,7 +29,7 @@ export function checksum(data: Uint8Array, seed: number): number {
   return data.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), seed ^ 0x811c9dc5) >>> 0
 }
 
-export function replicaOf(id: number): Replica {
+export function replicaOf(id: number): ReplicaId {
   return { broker: brokerId(id), store: storeId(String(id).repeat(32)) }
 }
 

@@ -60,7 +60,7 @@ export function implied<const Value>(value: Value): Layout<Value> {
 /** One byte with the index of the choice, so never reorder the choices. */
 export function oneOf<const Choice>(choices: readonly Choice[]): Layout<Choice> {
   return mapped(
-    bounded(u8, 0, choices.length - 1),
+    ranged(u8, 0, choices.length - 1),
     (choice) => choices.indexOf(choice),
     (index) => choices[index]!,
   )
@@ -149,7 +149,7 @@ export function checked<Raw, Value extends Raw = Raw>(
 }
 
 /** Both limits are inclusive. */
-export function bounded<Value extends number = number>(
+export function ranged<Value extends number = number>(
   layout: Layout<number>,
   min: number,
   max: number,

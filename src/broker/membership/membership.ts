@@ -1,4 +1,4 @@
-import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../base/ids.ts'
+import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type ReplicaId } from '../../base/ids.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import {
   ClusterFormation,
@@ -26,7 +26,7 @@ export interface MembershipOptions {
   /** Sends the cluster's first configuration to a seed. */
   sendBootstrap(address: PeerAddress, bootstrap: BootstrapRequest): Promise<void>
   /** The voters of the metadata group, once they are known. */
-  controllers(): readonly Replica[] | undefined
+  controllers(): readonly ReplicaId[] | undefined
   newClusterId(): string
   warn(sentence: string): void
   isStopped(): boolean
@@ -189,7 +189,7 @@ export class PeerAddresses {
   }
 
   /** `voters` are those of the metadata group. Seeds vote before they are registered. */
-  peers(metadata: Metadata, voters: readonly Replica[]): ReadonlyMap<BrokerId, PeerPlace> {
+  peers(metadata: Metadata, voters: readonly ReplicaId[]): ReadonlyMap<BrokerId, PeerPlace> {
     const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
     for (const { id, internalHost: host, internalPort: port } of metadata.brokers())
       peers.set(id, { host, port, otherwise: this.#seeds.get(id) })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
-import { encodeBody, json, type Call } from '../../replication/routing/call.ts'
+import { encodeBody, jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { PeerUnreachable } from '../../replication/transport/transport.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
@@ -52,22 +52,22 @@ export class HealthReports {
     const effect = () => 'read-only' as const
     this.#reportCall = calls.define({
       name: 'health-report',
-      request: json(z.number().transform(brokerId)),
-      reply: json(),
+      request: jsonCodec(z.number().transform(brokerId)),
+      reply: jsonCodec(),
       effect,
       run: (broker) => (broker === calls.self ? this.#own() : this.#ask(broker, broker)),
     })
     this.#probesCall = calls.define({
       name: 'probe-links',
-      request: json(),
-      reply: json(),
+      request: jsonCodec(),
+      reply: jsonCodec(),
       effect,
       run: () => this.#probeAll(),
     })
     this.#echoCall = calls.define({
       name: 'echo',
-      request: json(),
-      reply: json(),
+      request: jsonCodec(),
+      reply: jsonCodec(),
       effect,
       run: () => undefined,
     })

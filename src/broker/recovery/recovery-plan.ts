@@ -6,7 +6,7 @@ import {
   sameReplica,
   type BrokerId,
   type GroupId,
-  type Replica,
+  type ReplicaId,
   type StoreId,
 } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
@@ -20,10 +20,10 @@ const NUMBERS_SKIPPED = 1_000
 const RULES = new Rules()
 
 /** A surviving replica of a group: a voter or a learner. */
-export interface Copy extends Replica, LogExtent {
+export interface Copy extends ReplicaId, LogExtent {
   readonly group: GroupId
   readonly configuration: number
-  readonly voters: readonly Replica[]
+  readonly voters: readonly ReplicaId[]
   readonly commit: number
   /** See `Paxos.tailChains`. */
   readonly tailChains: readonly number[] | undefined
@@ -34,12 +34,12 @@ export interface Copy extends Replica, LogExtent {
 /** What the surviving brokers hold. */
 export interface Survivors {
   /** At least one. */
-  readonly survivors: readonly Replica[]
+  readonly survivors: readonly ReplicaId[]
   readonly copies: ReadonlyMap<GroupId, readonly Copy[]>
 }
 
 /** A group without a majority, and the store that becomes its only voter. */
-export interface Rescue extends RecoveredCopy, Replica {
+export interface Rescue extends RecoveredCopy, ReplicaId {
   readonly group: GroupId
   /** The number of the new configuration. */
   readonly configuration: number
@@ -54,9 +54,9 @@ export interface RecoveryPlan {
 
 /** Finds the groups without a majority of surviving voters, and the copy with which each continues. */
 export function planRecovery(metadata: Metadata, survey: Survivors): RecoveryPlan {
-  const isAlive = (replica: Replica) => survey.survivors.some((one) => sameReplica(one, replica))
+  const isAlive = (replica: ReplicaId) => survey.survivors.some((one) => sameReplica(one, replica))
   const lost = new Map<StoreId, BrokerId>()
-  const noteLost = (replicas: readonly Replica[]) => {
+  const noteLost = (replicas: readonly ReplicaId[]) => {
     for (const replica of replicas) if (!isAlive(replica)) lost.set(replica.store, replica.broker)
   }
   for (const { id: broker, store } of metadata.brokers())

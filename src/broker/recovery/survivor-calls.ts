@@ -1,6 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
-import { json } from '../../replication/routing/call.ts'
+import { jsonCodec } from '../../replication/routing/call.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../base/ids.ts'
 import type { Node } from '../../replication/node.ts'
@@ -36,7 +36,7 @@ export class SurvivorCalls {
     this.#node = node
     const define = <Request, Reply>(name: string, run: (request: Request) => Reply | Promise<Reply>) => {
       const { calls } = node.router
-      const shape = { request: json<Request>(), reply: json<Reply>() }
+      const shape = { request: jsonCodec<Request>(), reply: jsonCodec<Reply>() }
       const call = calls.define({ ...shape, name, effect: () => 'idempotent', run })
       return (broker: BrokerId, request: Request) =>
         calls.at(broker, call, request, { group: CONTROLLER_GROUP, timeoutMs: TIMEOUT_MS })

@@ -8,7 +8,7 @@ import type { BrokerConfig } from '../config/config.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { PeerLost, PeerUnreachable } from '../../replication/transport/transport.ts'
 import type { GroupPosition } from '../../services/groups/port/status.ts'
-import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId, type ReplicaId } from '../../base/ids.ts'
 import type { Recovery, RecoveryRequest } from '../../services/metadata/port/operation.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { planRecovery, type Copy, type RecoveryPlan, type Rescue } from './recovery-plan.ts'
@@ -79,7 +79,7 @@ class UnsafeRecovery {
     }
   }
 
-  async #rollCall(): Promise<readonly Replica[]> {
+  async #rollCall(): Promise<readonly ReplicaId[]> {
     const { node, config, askHello } = this.#parts
     const { metadata, store, clock, self, registry, heartbeats, voteEligibility } = node
     if (voteEligibility.hasLostWrites || metadata.presentStore(self.broker) !== self.store)
@@ -105,7 +105,7 @@ class UnsafeRecovery {
     ].sort((a, b) => a.broker - b.broker)
   }
 
-  #plan(responding: readonly Replica[]): Promise<{ plan: RecoveryPlan; survivors: readonly Replica[] }> {
+  #plan(responding: readonly ReplicaId[]): Promise<{ plan: RecoveryPlan; survivors: readonly ReplicaId[] }> {
     const { metadata } = this.#parts.node
     return this.#retry(async () => {
       const { appliedSlot } = metadata
@@ -136,7 +136,7 @@ class UnsafeRecovery {
    * Whether an earlier recovery stopped before it removed the lost brokers. It must have given up every lost store, so that
    * finishing it cannot give up a broker that has only stopped since.
    */
-  #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly Replica[]): boolean {
+  #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly ReplicaId[]): boolean {
     const { metadata, heartbeats } = this.#parts.node
     const stays = (broker: BrokerId) =>
       !includesBroker(responding, broker) &&
@@ -151,8 +151,8 @@ class UnsafeRecovery {
 
   async #carryOut(
     first: RecoveryPlan,
-    survivors: readonly Replica[],
-    responding: readonly Replica[],
+    survivors: readonly ReplicaId[],
+    responding: readonly ReplicaId[],
     by: string,
   ): Promise<Recovery> {
     const { node, controller } = this.#parts
@@ -185,7 +185,7 @@ class UnsafeRecovery {
         await controller.change({ kind: 'cancelOperation', operation: id })
     const rescues = plan.partitions.filter(({ copy }) => copy !== 'damaged')
     const shared = { requestId: node.newId(), groupCount: rescues.length, note: noteOf(plan, by) }
-    const record = ({ broker, store }: Replica, part: readonly Rescue[], isLast = false) => {
+    const record = ({ broker, store }: ReplicaId, part: readonly Rescue[], isLast = false) => {
       const recovered = part.map(({ group, configuration }) => ({ group, configuration }))
       const command = { ...shared, broker, store, groups: recovered, isLast, keepsFactor: true } as const
       return this.#retry(() => controller.change({ kind: 'recoverUnsafely', ...command, atMs: time.nowMs() }))
@@ -322,7 +322,7 @@ function byBroker(rescues: readonly Rescue[]): Rescue[][] {
   return [...brokers].map((id) => rescues.filter(({ broker }) => broker === id))
 }
 
-function includesBroker(replicas: readonly Replica[], id: BrokerId): boolean {
+function includesBroker(replicas: readonly ReplicaId[], id: BrokerId): boolean {
   return replicas.some(({ broker }) => broker === id)
 }
 

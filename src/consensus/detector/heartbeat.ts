@@ -15,11 +15,11 @@ export interface Pulse {
   readonly full: boolean
 }
 
-/** A sighting: during the start `bootId`, this store reported its journal durable up to the LSN `walSeq`. */
+/** A sighting: during the start `bootId`, this store reported its journal durable up to the LSN `lsn`. */
 export interface SeenStore {
   readonly storeId: StoreId
   readonly bootId: string
-  readonly walSeq: number
+  readonly lsn: number
 }
 
 /** One start of a store, and the last LSN that it recovered from the journal. */

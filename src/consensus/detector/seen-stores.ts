@@ -31,22 +31,22 @@ export class SeenStores {
   }
 
   note(seen: SeenStore): void {
-    const { storeId, bootId, walSeq } = seen
+    const { storeId, bootId, lsn } = seen
     if (this.#givenUp.has(storeId)) return
-    if (walSeq === GIVEN_UP) return this.giveUp(storeId)
+    if (lsn === GIVEN_UP) return this.giveUp(storeId)
     const before = this.#sightings.get(storeId) ?? []
     const same = before.find((sighting) => sighting.bootId === bootId)
-    if (same !== undefined && same.walSeq >= walSeq) return
+    if (same !== undefined && same.lsn >= lsn) return
     const others = before.filter((sighting) => sighting.bootId !== bootId)
-    const highest = [...others, seen].sort((a, b) => b.walSeq - a.walSeq).slice(0, SIGHTINGS_MAX)
+    const highest = [...others, seen].sort((a, b) => b.lsn - a.lsn).slice(0, SIGHTINGS_MAX)
     if (same === undefined && !highest.some((sighting) => sighting.bootId === bootId)) return
     this.#put(storeId, highest)
   }
 
   /** Marks a store permanently. Ordinary sightings would stop proving the loss once its journal grows again. */
   fence(storeId: StoreId): void {
-    if (this.#givenUp.has(storeId) || this.#sightings.get(storeId)?.[0]?.walSeq === FENCED) return
-    this.#put(storeId, [{ storeId, bootId: '', walSeq: FENCED }])
+    if (this.#givenUp.has(storeId) || this.#sightings.get(storeId)?.[0]?.lsn === FENCED) return
+    this.#put(storeId, [{ storeId, bootId: '', lsn: FENCED }])
     this.#isUrgent = true
   }
 
@@ -54,7 +54,7 @@ export class SeenStores {
   giveUp(storeId: StoreId): void {
     if (this.#givenUp.has(storeId)) return
     this.#givenUp = new Set([...this.#givenUp, storeId])
-    this.#put(storeId, [{ storeId, bootId: '', walSeq: GIVEN_UP }])
+    this.#put(storeId, [{ storeId, bootId: '', lsn: GIVEN_UP }])
     this.#isUrgent = true
   }
 
@@ -64,9 +64,9 @@ export class SeenStores {
    */
   lost(storeId: StoreId, starts: readonly StoreStart[]): number {
     let lost = 0
-    for (const { bootId, walSeq } of this.#sightings.get(storeId) ?? []) {
+    for (const { bootId, lsn } of this.#sightings.get(storeId) ?? []) {
       const later = starts.slice(starts.findIndex((start) => start.bootId === bootId) + 1)
-      if (later.some(({ recovered }) => recovered < walSeq)) lost = Math.max(lost, walSeq)
+      if (later.some(({ recovered }) => recovered < lsn)) lost = Math.max(lost, lsn)
     }
     return lost
   }

@@ -111,7 +111,7 @@ export class StorageLossDetector {
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
     // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.
     if (isFenced) this.#seen.fence(storeId)
-    else this.#seen.note({ storeId, bootId, walSeq: durableLsn })
+    else this.#seen.note({ storeId, bootId, lsn: durableLsn })
     const hasGivenUpMore = this.#followGivenUp()
     return this.#onView(store) || hasGivenUpMore
   }

@@ -1,4 +1,4 @@
-import { sameReplica, type BrokerId, type Replica, type Slot } from '../../base/ids.ts'
+import { sameReplica, type BrokerId, type ReplicaId, type Slot } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { NO_BALLOT, sameBallot, type Ballot } from './ballot.ts'
 import type { Effect, Moment, Write } from './effects.ts'
@@ -42,7 +42,7 @@ export const LEARNERS_MAX = 1_024
  * functions over it. Sub-states exist only while they are needed, which keeps idle followers small.
  */
 export class Core {
-  readonly replica: Replica
+  readonly replica: ReplicaId
   readonly checksum: Checksum
   readonly bootNumber: number
   readonly rules: Rules
@@ -122,7 +122,7 @@ export class Core {
   /** The learners that the host named, without this replica. */
   learners: readonly Learner[] = []
   isLearner = false
-  #hostLearners: readonly Replica[] = []
+  #hostLearners: readonly ReplicaId[] = []
   #learnersSince = 0
   /** The latest reconfiguration request, until it is answered. */
   reconfigureRequest: ReconfigureRequest | undefined
@@ -199,10 +199,10 @@ export class Core {
    * is removed later. The exception is a vote in a configuration before `since`, which the host has already accounted
    * for.
    */
-  setLearners(replicas: readonly Replica[], since: number): void {
+  setLearners(replicas: readonly ReplicaId[], since: number): void {
     invariant(replicas.length <= LEARNERS_MAX, 'A group has a bounded number of learners.')
     const { voters, number } = this.configuration
-    const isVoting = (replica: Replica): boolean =>
+    const isVoting = (replica: ReplicaId): boolean =>
       voters.some((voter) => sameReplica(voter, replica)) &&
       (this.hasVote || !sameReplica(replica, this.replica))
     const nonVoters = replicas.filter((replica) => !isVoting(replica))
@@ -350,7 +350,7 @@ export class Core {
   }
 
   /** Checks the learner's own store, because another store of the same broker may still hold a vote. */
-  isLearnerAlive({ broker, store }: Replica): boolean {
+  isLearnerAlive({ broker, store }: ReplicaId): boolean {
     const view = this.links?.peers.get(broker)
     if (view === undefined || !view.alive) return false
     return view.store === undefined || (!view.store.isFenced && view.store.storeId === store)

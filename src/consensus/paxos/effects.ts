@@ -1,4 +1,4 @@
-import type { BrokerId, Replica, Slot } from '../../base/ids.ts'
+import type { BrokerId, ReplicaId, Slot } from '../../base/ids.ts'
 import type { Ballot } from './ballot.ts'
 import type { Message } from './messages.ts'
 import type {
@@ -58,7 +58,7 @@ export type PaxosEvent =
   | {
       readonly kind: 'reconfigure'
       readonly token: number
-      readonly voters: readonly Replica[]
+      readonly voters: readonly ReplicaId[]
       readonly after?: number | undefined
     }
   /**
@@ -74,7 +74,7 @@ export type PaxosEvent =
    */
   | {
       readonly kind: 'learners'
-      readonly replicas: readonly Replica[]
+      readonly replicas: readonly ReplicaId[]
       readonly since?: number | undefined
     }
   /**

@@ -1,4 +1,4 @@
-import type { Replica } from '../../base/ids.ts'
+import type { ReplicaId } from '../../base/ids.ts'
 import type { Checksum } from './state.ts'
 
 /** Times in milliseconds of the host's monotonic clock. */
@@ -55,7 +55,7 @@ export const DEFAULT_TUNING: PaxosTuning = {
 }
 
 export interface PaxosOptions {
-  readonly self: Replica
+  readonly self: ReplicaId
   readonly tuning: PaxosTuning
   readonly checksum: Checksum
   /** Must differ at each start, so that read ids are never reused. */

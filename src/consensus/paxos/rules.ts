@@ -1,4 +1,4 @@
-import { sameReplica, type Replica, type Slot } from '../../base/ids.ts'
+import { sameReplica, type ReplicaId, type Slot } from '../../base/ids.ts'
 import { compareBallots, type Ballot } from './ballot.ts'
 import { majority } from '../../base/majority.ts'
 import type { ReplicaLog } from './log/replica-log.ts'
@@ -96,7 +96,7 @@ export class Rules {
   }
 
   /** A vote belongs to a store. Another store of the same broker lacks its promises (docs/protocol-disks.md#lost-writes). */
-  isVoteOf(voter: Replica, replica: Replica): boolean {
+  isVoteOf(voter: ReplicaId, replica: ReplicaId): boolean {
     return sameReplica(voter, replica)
   }
 

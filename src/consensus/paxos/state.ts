@@ -1,4 +1,4 @@
-import type { Replica, Slot } from '../../base/ids.ts'
+import type { ReplicaId, Slot } from '../../base/ids.ts'
 import { NO_BALLOT, type Ballot } from './ballot.ts'
 
 /** These numbers are stored, so they must not change. The body of DATA is opaque to the core. */
@@ -29,8 +29,8 @@ export const VOTERS_MAX = 7
  */
 export interface Configuration {
   readonly number: number
-  readonly voters: readonly Replica[]
-  readonly learners: readonly Replica[]
+  readonly voters: readonly ReplicaId[]
+  readonly learners: readonly ReplicaId[]
   readonly fromSlot: Slot
 }
 

@@ -1,4 +1,4 @@
-import type { BrokerId, Replica, Slot } from '../../base/ids.ts'
+import type { BrokerId, ReplicaId, Slot } from '../../base/ids.ts'
 import type { Ballot } from './ballot.ts'
 import type { Promised } from './messages.ts'
 import type { Checkpoint, Configuration, Entry } from './state.ts'
@@ -80,7 +80,7 @@ export interface Reads {
 }
 
 /** When a range of slots was chosen. Used to estimate a voter's lag in time. */
-export interface ChosenMark {
+export interface CommitTime {
   readonly firstSlot: number
   readonly atMs: number
 }
@@ -108,7 +108,7 @@ export interface Leadership {
   ownAccepted: Slot
   /** The leader's pending writes, oldest first. */
   readonly ownWrites: { readonly persistId: number; readonly lastSlot: Slot }[]
-  marks: ChosenMark[]
+  commitTimes: CommitTime[]
   /** The entries of the latest Accept, reused for other followers at the same position. */
   lastBatch:
     { readonly after: number; readonly entries: readonly Entry[]; readonly bytes: number } | undefined
@@ -124,7 +124,7 @@ export interface Leadership {
 
 /** A non-voting replica and the commit index that it last reported. */
 export interface Learner {
-  readonly replica: Replica
+  readonly replica: ReplicaId
   commit: number
 }
 
@@ -138,7 +138,7 @@ export interface Activation {
 export interface ReconfigureRequest {
   readonly token: number
   readonly number: number
-  readonly voters: readonly Replica[]
+  readonly voters: readonly ReplicaId[]
 }
 
 /** A catch-up in progress (docs/protocol.md#synchronize). */

@@ -17,7 +17,7 @@ export const LEADERSHIP_REASONS = [
 export type LeadershipReason = (typeof LEADERSHIP_REASONS)[number]
 
 /** The beginning of one leader's term, as one replica saw it. */
-export interface Leadership {
+export interface TermStart {
   readonly ballot: string
   readonly leader: BrokerId
   readonly previous: BrokerId | undefined

@@ -1,4 +1,4 @@
-import type { Leadership } from './leadership.ts'
+import type { TermStart } from './leadership.ts'
 
 /** Consecutive chosen slots that were proposed in one ballot. */
 export interface OriginRun {
@@ -10,7 +10,7 @@ export interface OriginRun {
 /** What the running replicas of a group remember. */
 export interface RecentPast {
   /** Newest first. */
-  readonly leaderships: readonly Leadership[]
+  readonly leaderships: readonly TermStart[]
   /** Oldest first. */
   readonly logEnd: readonly OriginRun[]
 }

@@ -5,7 +5,6 @@ import type { BrokerId, GroupId, Slot } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import type { Paxos } from '../../consensus/paxos/paxos.ts'
 import { majority } from '../../base/majority.ts'
-import { describeDifference, isSamePosition, type Difference } from './difference.ts'
 
 /** How often groups with new entries are compared. */
 export const EXCHANGE_MS = 10_000
@@ -57,7 +56,7 @@ interface GroupChecks {
   readonly pairs: Map<BrokerId, Pair>
 }
 
-interface Dispute extends Difference {
+interface Dispute extends Divergence {
   rechecksLeft: number
   timer: Timer
 }
@@ -188,7 +187,7 @@ export class ConsistencyChecks {
    * One of the two replicas is wrong. Before either stops, all voters are probed again: the peer must notice too, and
    * the others can break the tie.
    */
-  #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: AppliedPosition): void {
+  #differ(pair: Pair, broker: BrokerId, own: Divergence['own'], theirs: AppliedPosition): void {
     const { group, slot } = theirs
     if (this.#ticker.isStopped || this.#disputes.has(group)) return
     this.#differenceCount++
@@ -210,13 +209,13 @@ export class ConsistencyChecks {
       if (pair === undefined || pair.isReported) return
       pair.isReported = true
       return error(
-        `${describeDifference(dispute)} A majority confirms the local data: that broker must stop.`,
+        `${describeDivergence(dispute)} A majority confirms the local data: that broker must stop.`,
       )
     }
     if (dispute.rechecksLeft === 0) {
       this.#disputes.delete(group)
       const verdict = 'No majority confirms the local data.'
-      return fatal(new InvariantError(`${describeDifference(dispute)} ${verdict}`))
+      return fatal(new InvariantError(`${describeDivergence(dispute)} ${verdict}`))
     }
     dispute.rechecksLeft--
     for (const voter of replica.paxos.configuration.voters)
@@ -289,4 +288,29 @@ export class ConsistencyChecks {
     this.#sentCount++
     this.#options.send(to, { kind, positions })
   }
+}
+
+/** Two replicas of a group disagree about a chosen slot. */
+interface Divergence {
+  readonly group: GroupId
+  readonly slot: Slot
+  /** The offset is known only for the replica's current position. */
+  readonly own: { readonly chain: number; readonly nextOffset: number | undefined }
+  readonly theirs: AppliedPosition
+  readonly broker: BrokerId
+}
+
+/** Both positions must be at the same slot of the same group. */
+function isSamePosition(a: AppliedPosition, b: AppliedPosition): boolean {
+  return a.chain === b.chain && a.nextOffset === b.nextOffset
+}
+
+function describeDivergence({ group, slot, own, theirs, broker }: Divergence): string {
+  const rule = own.chain === theirs.chain ? 'I7' : 'I4'
+  return `${rule}: group ${group} at slot ${slot} is ${describePosition(own)} here and ${describePosition(theirs)} at broker ${broker}.`
+}
+
+function describePosition({ chain, nextOffset }: Divergence['own']): string {
+  const end = nextOffset === undefined ? '' : ` up to offset ${nextOffset}`
+  return `chain ${chain.toString(16).padStart(8, '0')}${end}`
 }

@@ -4,7 +4,7 @@ import type { Logger } from '../../base/observability/logger.ts'
 import { initialState } from '../../consensus/paxos/state.ts'
 import type { RecoveredGroup } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
-import { NO_SLOT, storeId, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
+import { NO_SLOT, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { isInternalTopic, type PartitionPlacement, type Topic } from '../../base/topic.ts'
 import { topicDeleted } from '../errors.ts'
@@ -14,7 +14,7 @@ import type { Registry } from './registry.ts'
 import { emptyGroup, loadGroup } from './stored-group.ts'
 
 interface HostingOptions {
-  readonly self: Replica
+  readonly self: ReplicaId
   readonly registry: Registry
   readonly host: ReplicaHost
   readonly metadata: Placements
@@ -258,7 +258,7 @@ function isAssigned({ replicas, learners }: PartitionPlacement, broker: BrokerId
 function withStores(
   brokers: readonly BrokerId[],
   storeOf: (broker: BrokerId) => string | undefined,
-): Replica[] {
+): ReplicaId[] {
   return brokers.map((broker) => {
     const store = storeOf(broker)
     invariant(store !== undefined, 'A broker that has replicas is registered.', broker)

@@ -46,8 +46,8 @@ export async function loadGroup(
       machine.apply(entry)
       applied = { ...appliedPoint(machine, entry.slot), logBytes: applied.logBytes + entry.body.length }
       chainAtCommit = entry.chain
-      const marks = machine.mark === undefined ? [] : [machine.mark]
-      store.indexApplied({ group, ...applied, marks, rows: machine.takeRows() })
+      const locations = machine.location === undefined ? [] : [machine.location]
+      store.indexApplied({ group, ...applied, locations, rows: machine.takeRows() })
     }
     await store.indexRelieved()
   }

@@ -55,7 +55,7 @@ export class VoteEligibility {
   async recallGivenUp(): Promise<void> {
     const { store, heartbeats } = this.#options
     const seen = seenStores(await store.notes.read('seen'))
-    heartbeats.giveUp(seen.flatMap(({ storeId, walSeq }) => (walSeq === GIVEN_UP ? [storeId] : [])))
+    heartbeats.giveUp(seen.flatMap(({ storeId, lsn }) => (lsn === GIVEN_UP ? [storeId] : [])))
   }
 
   /** Durably shuts out the stores that an unsafe recovery declares lost. */
@@ -155,7 +155,7 @@ export class VoteEligibility {
     const seen = lossDetector.takeNews()
     if (seen === undefined) return this.#writing
     this.#savedAtMs = clock.nowMs()
-    return this.#write(() => store.notes.write('seen', seen))
+    return this.#write(() => store.notes.write('seen', seen.map(storedSighting)))
   }
 
   /** Serializes the writes of notes. */
@@ -165,12 +165,18 @@ export class VoteEligibility {
   }
 }
 
-/** Ignores malformed content. */
-function seenStores(note: unknown): readonly SeenStore[] {
-  return Array.isArray(note) ? note.filter(isSeenStore) : []
+/** Existing data folders call the LSN `walSeq`. */
+function storedSighting({ storeId, bootId, lsn }: SeenStore) {
+  return { storeId, bootId, walSeq: lsn }
 }
 
-function isSeenStore(value: unknown): value is SeenStore {
+/** Ignores malformed content. */
+function seenStores(note: unknown): readonly SeenStore[] {
+  const stored = Array.isArray(note) ? note.filter(isStoredSighting) : []
+  return stored.map(({ storeId, bootId, walSeq }) => ({ storeId, bootId, lsn: walSeq }))
+}
+
+function isStoredSighting(value: unknown): value is ReturnType<typeof storedSighting> {
   const { storeId, bootId, walSeq } = (value ?? {}) as Record<string, unknown>
   return (
     typeof storeId === 'string' &&

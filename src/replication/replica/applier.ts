@@ -1,7 +1,7 @@
 import type { Effect, PaxosEvent } from '../../consensus/paxos/effects.ts'
 import { ENTRY_KIND, type Entry } from '../../consensus/paxos/state.ts'
 import { decodeRows } from '../storage/index/checkpoint-rows.ts'
-import type { OffsetMark, Row } from '../storage/log-store.ts'
+import type { BatchLocation, Row } from '../storage/log-store.ts'
 import type { AppliedPosition } from '../digest.ts'
 import { slot, type GroupId, type Slot } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
@@ -81,14 +81,14 @@ export class Applier<Result> {
     const result = this.#machine.apply(entry)
     // The listener's writes, such as a new partition's first state, must be queued before the slot is indexed.
     this.#listener.applied(entry, result)
-    const { mark } = this.#machine
-    this.#indexApplied(mark === undefined ? [] : [mark], this.#machine.takeRows())
+    const { location } = this.#machine
+    this.#indexApplied(location === undefined ? [] : [location], this.#machine.takeRows())
     if (entry.kind === ENTRY_KIND.TRIM) this.#takeSnapshot(entry.slot)
     this.#proposals.applied(entry.slot, entry.origin, result)
     this.#host.applied(this.position)
   }
 
-  #indexApplied(marks: readonly OffsetMark[], rows: readonly Row[], isReset = false): void {
+  #indexApplied(locations: readonly BatchLocation[], rows: readonly Row[], isReset = false): void {
     const { nextOffset = 0, lastAppendedAtMs = 0 } = this.#machine
     this.#host.store.indexApplied({
       group: this.#group,
@@ -96,7 +96,7 @@ export class Applier<Result> {
       nextOffset,
       lastAppendedAtMs,
       logBytes: this.#logBytes,
-      marks,
+      locations,
       rows,
       isReset,
     })

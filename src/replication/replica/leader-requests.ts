@@ -7,7 +7,7 @@ import type {
 } from '../../consensus/paxos/effects.ts'
 import type { Timers } from '../../base/time/clock.ts'
 import { Waiters, type Timeout } from '../../base/time/waiters.ts'
-import type { BrokerId, Replica, Slot } from '../../base/ids.ts'
+import type { BrokerId, ReplicaId, Slot } from '../../base/ids.ts'
 import { REFUSALS } from './proposals.ts'
 
 /** Limits of pending requests per group. Further requests fail with 'overloaded' and never reach the core. */
@@ -41,7 +41,7 @@ export class LeaderRequests {
     if (refusal !== undefined) throw transferError(refusal, to)
   }
 
-  reconfigure(voters: readonly Replica[], timeoutMs: number, after?: number) {
+  reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number) {
     const event = { kind: 'reconfigure', token: ++this.#token, voters, after } as const
     return this.#send(this.#reconfigurations, event, { clock: this.#clock, ms: timeoutMs, error: undecided })
   }

@@ -6,7 +6,7 @@ import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { REFUSALS } from './proposals.ts'
 import type { ReplicaHost } from './replica-host.ts'
-import { serve } from './serve.ts'
+import { serveFromStore } from './serve.ts'
 
 /** The limit of concurrent `Replica.exchange` calls. */
 export const TAPS_MAX = 16
@@ -15,7 +15,7 @@ type Send = Extract<Effect, { kind: 'send' }>
 type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serveRepair' }>
 
 /** Sends the messages of one replica, each only after the write that it depends on is durable. */
-export class Outbox {
+export class ReplicaOutbox {
   readonly #host: ReplicaHost
   readonly #group: GroupId
   readonly #isUrgent: boolean
@@ -37,7 +37,7 @@ export class Outbox {
     if (effect.kind !== 'serveRepair' && effect.after > this.#durableId) this.#held.push(effect)
     else if (effect.kind === 'send') this.#send(effect)
     else
-      void serve(this.#host, this.#group, effect, (message) =>
+      void serveFromStore(this.#host, this.#group, effect, (message) =>
         this.#transmit({ kind: 'send', to: effect.to, message, after: 0 }),
       )
   }

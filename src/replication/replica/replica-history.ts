@@ -4,10 +4,10 @@ import type { PaxosEvent } from '../../consensus/paxos/effects.ts'
 import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { Paxos } from '../../consensus/paxos/paxos.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
-import { LEADERSHIPS_MAX, type Leadership, type LeadershipReason } from '../../consensus/trace/leadership.ts'
+import { LEADERSHIPS_MAX, type TermStart, type LeadershipReason } from '../../consensus/trace/leadership.ts'
 
 export interface ReplicaEvents {
-  elected: [group: GroupId, leadership: Leadership]
+  elected: [group: GroupId, leadership: TermStart]
   /** A live follower of this broker's replica has fallen behind by more than MaxLag, or is in sync again. */
   lag: [group: GroupId, follower: BrokerId, isLagging: boolean]
   /** A replica has begun or ceased to lead, or the followers that are in sync with it have changed. */
@@ -32,7 +32,7 @@ interface Term {
 /** Watches one replica, and works out why its leader changed and how long the group had none. */
 export class ReplicaHistory {
   /** The latest elections that this replica has seen since the broker started, oldest first. */
-  leaderships: readonly Leadership[] = []
+  leaderships: readonly TermStart[] = []
   readonly #group: GroupId
   readonly #self: BrokerId
   readonly #paxos: Paxos
@@ -129,7 +129,7 @@ export class ReplicaHistory {
     // A follower that has just started cannot know when its leader was elected.
     if (before === undefined && leader !== this.#self && !isNew) return
     const previous = before?.ballot ?? this.#recovered
-    const leadership: Leadership = {
+    const leadership: TermStart = {
       ballot: formatBallot(ballot),
       leader,
       previous: previous.round === 0 ? undefined : previous.broker,

@@ -1,6 +1,6 @@
 import type { Stages } from '../../base/observability/stages.ts'
 import type { AppliedPosition } from '../digest.ts'
-import type { BrokerId, GroupId, Replica as ReplicaId } from '../../base/ids.ts'
+import type { BrokerId, GroupId, ReplicaId } from '../../base/ids.ts'
 import type { Ballot } from '../../consensus/paxos/ballot.ts'
 import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'

@@ -1,4 +1,4 @@
-import type { BrokerId, GroupId, Replica as ReplicaId, Slot } from '../../base/ids.ts'
+import type { BrokerId, GroupId, ReplicaId, Slot } from '../../base/ids.ts'
 import type { Timeout } from '../../base/time/waiters.ts'
 import type { AppliedPosition } from '../digest.ts'
 import type { SynodError } from '../../base/errors.ts'
@@ -13,7 +13,7 @@ import { Recorder } from '../../consensus/trace/recorder.ts'
 import { notLeader } from '../errors.ts'
 import { Applier } from './applier.ts'
 import { LeaderRequests } from './leader-requests.ts'
-import { Outbox } from './outbox.ts'
+import { ReplicaOutbox } from './outbox.ts'
 import type { TurnTaker } from './loop.ts'
 import { Proposals, REFUSALS, type Waiting } from './proposals.ts'
 import { ReplicaHistory } from './replica-history.ts'
@@ -37,7 +37,7 @@ export class Replica<Result> implements TurnTaker {
   readonly #inbox: PaxosEvent[] = []
   readonly #proposals: Proposals<Result>
   readonly #requests: LeaderRequests
-  readonly #outbox: Outbox
+  readonly #outbox: ReplicaOutbox
   readonly #applier: Applier<Result>
   #repairedCount = 0
   #token = 0
@@ -55,7 +55,7 @@ export class Replica<Result> implements TurnTaker {
     const push = (event: PaxosEvent) => this.#push(event)
     this.#requests = new LeaderRequests(options.host.loop.clock, push)
     this.trace = options.host.tracer && new Recorder(options.host.tracer)
-    this.#outbox = new Outbox(options.host, options.group, this.trace, options.isUrgent)
+    this.#outbox = new ReplicaOutbox(options.host, options.group, this.trace, options.isUrgent)
     this.#applier = new Applier(options, this.#proposals, push)
     const { self, tuning, recovered } = options
     const { checksum, bootNumber, observer } = options.host

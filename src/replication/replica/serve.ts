@@ -21,7 +21,7 @@ interface ServingHost {
  * there is no response: the peer retries and then gets a checkpoint, or asks another replica. The store itself reports
  * the damage.
  */
-export async function serve(
+export async function serveFromStore(
   host: ServingHost,
   group: GroupId,
   request: Request,

@@ -1,5 +1,5 @@
 import type { Entry } from '../../consensus/paxos/state.ts'
-import type { OffsetMark, Row } from '../storage/log-store.ts'
+import type { BatchLocation, Row } from '../storage/log-store.ts'
 import type { Slot } from '../../base/ids.ts'
 
 // State machines outside this folder import these from here, because they may not import `paxos` or `storage`.
@@ -32,7 +32,7 @@ export interface StateMachine<Result> {
   /** Records only: the time of the newest batch, in epoch milliseconds. */
   readonly lastAppendedAtMs?: number
   /** Records only: where the records of the last applied entry begin, if it added any. */
-  readonly mark?: OffsetMark | undefined
+  readonly location?: BatchLocation | undefined
 }
 
 export function appliedPoint(

@@ -1,6 +1,6 @@
 import { Waiters } from '../../base/time/waiters.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
-import type { Route } from './routes.ts'
+import type { CallRoute } from './routes.ts'
 
 /** One pending append. */
 export interface Ticket {
@@ -14,7 +14,7 @@ export interface Ticket {
 
 /** Counts consecutive appends that are in flight on the same route. */
 interface Reservation {
-  readonly route: Route
+  readonly route: CallRoute
   count: number
 }
 
@@ -69,7 +69,7 @@ export class AppendSequencer {
   }
 
   /** Whether the next append may take this route now. If so, it counts as sent. */
-  mayGo(ticket: Ticket, route: Route, nowMs: number): boolean {
+  mayGo(ticket: Ticket, route: CallRoute, nowMs: number): boolean {
     const { queue } = ticket
     if (queue.reservation?.route !== route) {
       if (queue.reservation !== undefined && this.#holdsUp(queue.reservation, route, ticket, nowMs))
@@ -107,7 +107,7 @@ export class AppendSequencer {
     if (waiting[0] !== undefined) this.turns.wake(waiting[0])
   }
 
-  #holdsUp({ route, count }: Reservation, nextRoute: Route, next: Ticket, nowMs: number): boolean {
+  #holdsUp({ route, count }: Reservation, nextRoute: CallRoute, next: Ticket, nowMs: number): boolean {
     if (count === 0) return false
     // Unlike a former leader, the same leader would still store what arrives late on the old route.
     if (route.to === nextRoute.to) return true

@@ -6,7 +6,7 @@ import type { Placements } from '../hosting/group-kind.ts'
 import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
 import { LinkShares } from './link-shares.ts'
 import { passOn, RELAY, sendRelayed } from './relay.ts'
-import { Routes, type Route } from './routes.ts'
+import { Routes, type CallRoute } from './routes.ts'
 
 /** Without a group, the call is about the whole broker. */
 type AskContext = Omit<CallContext, 'group'> & { readonly group?: GroupId }
@@ -120,7 +120,7 @@ export class CallTable {
     return missing
   }
 
-  #send(route: Route, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+  #send(route: CallRoute, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
     const { kind } = request
     const { timeoutMs, abort, holder = { group: `call:${kind}`, caller: kind, isAdmin: true } } = context
     const send = (peer: BrokerId, sent: PeerRequest) =>

@@ -55,7 +55,7 @@ export interface Codec<Value> {
 }
 
 /** The codec of a plain JSON value. With a schema, the receiver validates the value. */
-export function json<Value>(schema?: ZodType<Value>): Codec<Value> {
+export function jsonCodec<Value>(schema?: ZodType<Value>): Codec<Value> {
   return {
     encode: (value) => [value],
     decode: (value) => (schema === undefined ? (value as Value) : schema.parse(value)),

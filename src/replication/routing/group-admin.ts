@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
 import { PeerLost, PeerUnreachable } from '../transport/transport.ts'
-import { brokerId, storeId, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
+import { brokerId, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Registry } from '../hosting/registry.ts'
-import { json, type Call } from './call.ts'
+import { jsonCodec, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
 const TRANSFER_TIMEOUT_MS = 2_000
@@ -28,8 +28,8 @@ export class GroupAdmin {
     this.#router = router
     this.#transfer = router.calls.define({
       name: 'transfer',
-      request: json(BROKER),
-      reply: json(),
+      request: jsonCodec(BROKER),
+      reply: jsonCodec(),
       effect: () => 'idempotent',
       async run(to, { group }) {
         const replica = registry.leader(group)
@@ -38,8 +38,8 @@ export class GroupAdmin {
     })
     this.#reconfigure = router.calls.define({
       name: 'reconfigure',
-      request: json(RECONFIGURATION),
-      reply: json(),
+      request: jsonCodec(RECONFIGURATION),
+      reply: jsonCodec(),
       effect: () => 'idempotent',
       async run({ voters, after }, { group }) {
         await registry.leader(group).reconfigure(voters, RECONFIGURE_TIMEOUT_MS, after)
@@ -81,7 +81,7 @@ export class GroupAdmin {
    * Resolves when these voters are in force. It replaces only configuration `after`, so that a delayed request changes nothing.
    * Errors: 'etag-mismatch' if another configuration is in force; those of `Replica.reconfigure`; 'no-leader', 'no-quorum'.
    */
-  reconfigure(routed: RoutedGroup, voters: readonly Replica[], after: number): Promise<void> {
+  reconfigure(routed: RoutedGroup, voters: readonly ReplicaId[], after: number): Promise<void> {
     return this.#router.atLeader(routed, this.#reconfigure, { voters, after }, RECONFIGURE_TIMEOUT_MS)
   }
 }

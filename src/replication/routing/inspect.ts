@@ -5,7 +5,7 @@ import type { PaxosState } from '../../base/status.ts'
 import { formatBallot } from '../../consensus/paxos/ballot.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import type { Registry } from '../hosting/registry.ts'
-import { json, type Call } from './call.ts'
+import { jsonCodec, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
 /** The live state of a group at one replica. */
@@ -42,8 +42,8 @@ export class Inspector {
     this.#self = options.router.calls.self
     this.#states = options.router.calls.define({
       name: 'state',
-      request: json(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
-      reply: json(),
+      request: jsonCodec(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run: (groups) => groups.map((group) => this.#here(group) ?? null),
     })

@@ -3,7 +3,7 @@ import { PeerLost, PeerUnreachable, type PeerRequest } from '../transport/transp
 import type { Holder } from '../../base/pools/holder.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
 import { decodeBody, encodeBody, type Codec } from './call.ts'
-import type { Route } from './routes.ts'
+import type { CallRoute } from './routes.ts'
 
 /** The kind of a request that its receiver passes on. */
 export const RELAY = 'relay'
@@ -15,7 +15,7 @@ const HEAD = z.object({
   holder: z.object({ group: z.string(), caller: z.string(), isAdmin: z.boolean() }),
 })
 
-const ENVELOPE: Codec<Route & Omit<PeerRequest, 'group'> & { readonly holder: Holder }> = {
+const ENVELOPE: Codec<CallRoute & Omit<PeerRequest, 'group'> & { readonly holder: Holder }> = {
   encode: ({ body, ...head }) => [head, body],
   decode: (head, body) => ({ ...HEAD.parse(head), body }),
 }
@@ -31,7 +31,7 @@ const OUTCOME: Codec<{ readonly failure: 'unreachable' | 'lost' | null; readonly
  * request certainly did not reach its target, and with PeerLost if any link may have lost it or its reply.
  */
 export async function sendRelayed(
-  { to, relays: [first, ...relays] }: Route,
+  { to, relays: [first, ...relays] }: CallRoute,
   holder: Holder,
   { kind, group, body }: PeerRequest,
   send: (relay: BrokerId, request: PeerRequest) => Promise<Uint8Array>,
@@ -55,7 +55,7 @@ function outcomeOf(reply: Uint8Array) {
 /** Passes a request on without reading it. It never retries, because only the sender knows whether that is safe. */
 export async function passOn(
   { group, body: envelope }: PeerRequest,
-  send: (route: Route, holder: Holder, request: PeerRequest) => Promise<Uint8Array>,
+  send: (route: CallRoute, holder: Holder, request: PeerRequest) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   const { to, relays, holder, kind, body } = decodeBody(ENVELOPE, envelope).value
   try {

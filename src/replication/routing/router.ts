@@ -10,7 +10,7 @@ import { withAbort, type Call, type CallEffect } from './call.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import type { Peers } from '../hosting/heartbeats.ts'
 import type { Registry } from '../hosting/registry.ts'
-import type { Route, Routes } from './routes.ts'
+import type { CallRoute, Routes } from './routes.ts'
 import { AppendSequencer, type Ticket } from './append-sequencer.ts'
 
 /** A group and the brokers that hold it, the preferred leader first. */
@@ -22,7 +22,7 @@ export interface RoutedGroup {
 }
 
 /** For whom a call is made. */
-export interface Caller {
+export interface CallSource {
   readonly holder?: Holder | undefined
   /** Cancels the call, also at another broker. Only for calls without effect. */
   readonly signal?: AbortSignal | undefined
@@ -81,7 +81,7 @@ export class Router {
   readonly #peers: Pick<Peers, 'isVoting'>
   readonly #hints = new Map<GroupId, BrokerId>()
   /** One per route, aborted when the route seems broken: a network partition does not close TCP connections. */
-  readonly #aborts = new Map<Route, AbortController>()
+  readonly #aborts = new Map<CallRoute, AbortController>()
   readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
   constructor(options: {
@@ -113,7 +113,7 @@ export class Router {
     }
   }
 
-  #abortOf(route: Route): AbortController {
+  #abortOf(route: CallRoute): AbortController {
     let abort = this.#aborts.get(route)
     if (abort === undefined) {
       this.#aborts.set(route, (abort = new AbortController()))
@@ -173,7 +173,7 @@ export class Router {
     call: Call<Request, Reply>,
     request: Request,
     timeoutMs: number,
-    caller: Caller = {},
+    caller: CallSource = {},
   ): Promise<Reply> {
     const { group } = routed
     const { signal } = caller
@@ -209,7 +209,7 @@ export class Router {
     return { routed, effect, ticket, tried: new Set(), endMs, giveUpMs, lost: undefined, refusal: undefined }
   }
 
-  #nextRoute({ routed, ticket, tried }: Search, nowMs: number): Route | Obstacle {
+  #nextRoute({ routed, ticket, tried }: Search, nowMs: number): CallRoute | Obstacle {
     if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
     const target = this.#target(routed, tried)
     if (target === undefined) return 'leader'
@@ -228,12 +228,12 @@ export class Router {
   }
 
   async #forward<Request, Reply>(
-    route: Route,
+    route: CallRoute,
     call: Call<Request, Reply>,
     request: Request,
     { routed: { group }, effect }: Search,
     timeoutMs: number,
-    { holder, signal }: Caller,
+    { holder, signal }: CallSource,
   ): Promise<Reply> {
     const routeAbort = effect === 'not-idempotent' ? undefined : this.#abortOf(route)
     const send = (abort: { readonly signal: AbortSignal } | undefined) =>
@@ -270,7 +270,7 @@ export class Router {
   }
 
   /** Throws unless the call may be retried. */
-  #attemptFailed(error: unknown, route: Route, search: Search, startedMs: number): void {
+  #attemptFailed(error: unknown, route: CallRoute, search: Search, startedMs: number): void {
     const { routed, effect, ticket } = search
     if (error instanceof PeerUnreachable || error instanceof PeerLost) this.#routes.failed(route)
     if (isUnknown(error)) {

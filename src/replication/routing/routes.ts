@@ -2,7 +2,7 @@ import type { LinkView } from '../../consensus/paxos/link-view.ts'
 import type { BrokerId } from '../../base/ids.ts'
 
 /** The way of a call. Routes are compared by identity. */
-export interface Route {
+export interface CallRoute {
   readonly to: BrokerId
   /** The brokers that pass the call on, in order. Empty if it goes directly. */
   readonly relays: readonly BrokerId[]
@@ -14,8 +14,8 @@ export interface Route {
  */
 export class Routes {
   readonly #self: BrokerId
-  readonly #direct = new Map<BrokerId, Route>()
-  readonly #relayed = new Map<BrokerId, Route>()
+  readonly #direct = new Map<BrokerId, CallRoute>()
+  readonly #relayed = new Map<BrokerId, CallRoute>()
   #peers: LinkView['peers'] = new Map()
 
   constructor(self: BrokerId) {
@@ -23,7 +23,7 @@ export class Routes {
   }
 
   /** The direct route also stands for a broker that cannot be reached at all. */
-  to(broker: BrokerId): Route {
+  to(broker: BrokerId): CallRoute {
     let route = this.#relayed.get(broker) ?? this.#direct.get(broker)
     if (route === undefined) this.#direct.set(broker, (route = { to: broker, relays: [] }))
     return route
@@ -68,18 +68,18 @@ export class Routes {
    * A replica at the end of a relay has named its leader. A leader needs only a majority of its own group, so no peer of
    * this broker may have a link to it. It is then reached through that replica.
    */
-  extend({ relays, to: replica }: Route, leader: BrokerId): void {
+  extend({ relays, to: replica }: CallRoute, leader: BrokerId): void {
     if (relays.length === 1 && leader !== this.#self && !this.isWorking(leader))
       this.#relayed.set(leader, { to: leader, relays: [...relays, replica] })
   }
 
   /** No heartbeat reports on the last link of an extended route, so only a failed call ends it. */
-  failed(route: Route): void {
+  failed(route: CallRoute): void {
     if (route.relays.length > 1 && this.#relayed.get(route.to) === route) this.#relayed.delete(route.to)
   }
 
   /** Checks the first two links. A peer that is shutting down would lose the replies. */
-  #works({ to, relays }: Route): boolean {
+  #works({ to, relays }: CallRoute): boolean {
     const relay = this.#peers.get(relays[0]!)
     return (
       relay !== undefined &&

@@ -26,24 +26,12 @@ export interface IdentityFile {
   write(identity: StoreIdentity): Promise<void>
 }
 
-export class MemoryIdentityFile implements IdentityFile {
-  #identity: StoreIdentity | undefined
-
-  async read(): Promise<StoreIdentity | undefined> {
-    return this.#identity
-  }
-
-  async write(identity: StoreIdentity): Promise<void> {
-    this.#identity = identity
-  }
-}
-
 /**
  * Reads and compares both copies, or formats an empty store. The journal's copy is written first and has a checksum, so
  * a missing or damaged file is restored from it.
  */
 export async function openIdentity(
-  { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes?: Notes },
+  { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes: Notes },
   options: IdentityOptions,
 ): Promise<StoreIdentity> {
   const stored = await journal.get(IDENTITY_KEY)
@@ -88,12 +76,8 @@ export async function openIdentity(
 }
 
 /** When the two copies disagree, the journal may be the wrong one. The note of the last start breaks the tie. */
-async function checkJournalBelongs(
-  journal: StoreIdentity,
-  file: StoreIdentity,
-  notes?: Notes,
-): Promise<void> {
-  const { storeId: lastStarted } = ((await notes?.read('starts')) ?? {}) as Record<string, unknown>
+async function checkJournalBelongs(journal: StoreIdentity, file: StoreIdentity, notes: Notes): Promise<void> {
+  const { storeId: lastStarted } = ((await notes.read('starts')) ?? {}) as Record<string, unknown>
   if (file.storeId !== journal.storeId && lastStarted !== journal.storeId)
     throw new DamagedStoreError(
       `store.json belongs to store ${file.storeId}, but the journal belongs to store ${journal.storeId}.`,

@@ -1,7 +1,7 @@
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
-import { Collector } from './gc/collector.ts'
-import { PERMANENT, groupOf } from './gc/group-incarnations.ts'
+import { GarbageCollector } from './gc/collector.ts'
+import { PERMANENT, groupOfIncarnation } from './gc/group-incarnations.ts'
 import { Scrub } from './gc/scrub.ts'
 import { Sweeper } from './gc/sweeper.ts'
 import { identityPut, openIdentity } from './identity.ts'
@@ -24,7 +24,7 @@ import type {
   StoreIdentity,
   StoreUsage,
 } from './log-store.ts'
-import { MemoryNotes, readClean, type Notes } from './notes.ts'
+import { readClean, writeClean, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
 import { StoreReader } from './read/store-reader.ts'
 import { recoverStore, type Recovered } from './recovery/recovery.ts'
@@ -59,7 +59,7 @@ export class JournaledStore extends StoreReader implements LogStore {
       options.onDamaged,
     )
     this.#files = files
-    this.notes = files.notes ?? new MemoryNotes()
+    this.notes = files.notes
     this.#identity = identity
     this.#options = options
     this.#tuning = tuning
@@ -150,7 +150,7 @@ export class JournaledStore extends StoreReader implements LogStore {
     }
     this.#flusher.start(this.#sweeperOf(recovered))
     this.isRecovered = true
-    return recovered.groups.map((found) => ({ ...found, group: groupOf(found.group) }))
+    return recovered.groups.map((found) => ({ ...found, group: groupOfIncarnation(found.group) }))
   }
 
   async begin(): Promise<void> {
@@ -268,14 +268,14 @@ export class JournaledStore extends StoreReader implements LogStore {
   /** If this note cannot be written, the next startup treats the shutdown as a crash. */
   async #recordCleanShutdown(): Promise<void> {
     try {
-      await this.notes.write('clean', { storeId: this.#identity.storeId, walSeq: this.durableLsn })
+      await writeClean(this.notes, this.#identity.storeId, this.durableLsn)
     } catch (error) {
       this.#options.onWarning?.(`The clean shutdown could not be recorded (${String(error)}).`)
     }
   }
 
   #sweeperOf({ floor, deleted, lastLsn }: Recovered): Sweeper {
-    const collector = new Collector(this.#files.journal, this.index, floor, {
+    const collector = new GarbageCollector(this.#files.journal, this.index, floor, {
       ...this.#options,
       tuning: this.#tuning,
       countGroups: () => ({ groupCount: this.#firstLsns.size, lastLsn: this.#assignedLsn }),

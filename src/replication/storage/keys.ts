@@ -25,7 +25,7 @@ import type { KeyRange } from './key-value.ts'
  * | 8 machine    | group u48, bytes       | a row of the group's state machine                                      |
  * | 9 checkpoint | group u48, slot u64, part u32 | LSN and size of a checkpoint part                                |
  * | 10 repaired  | group u48, slot u64    | run of a single repaired entry                                          |
- * | 11 marks     | group u48, offset u64  | slot, record count and time of several batches from this offset         |
+ * | 11 locations | group u48, offset u64  | slot, record count and time of several batches from this offset         |
  */
 export const JOURNAL_TAG = { IDENTITY: 1, FLOOR: 2, RECORD: 3 } as const
 export const INDEX_TAG = {
@@ -38,7 +38,7 @@ export const INDEX_TAG = {
   MACHINE: 8,
   CHECKPOINT: 9,
   REPAIRED: 10,
-  MARK: 11,
+  LOCATION: 11,
 } as const
 
 export const IDENTITY_KEY: Uint8Array = Buffer.from([JOURNAL_TAG.IDENTITY])
@@ -78,8 +78,8 @@ export const runKey = (group: number, firstSlot: number): Buffer =>
   groupNumberKey(INDEX_TAG.RUN, group, firstSlot)
 export const repairedKey = (group: number, slot: number): Buffer =>
   groupNumberKey(INDEX_TAG.REPAIRED, group, slot)
-export const markKey = (group: number, baseOffset: number): Buffer =>
-  groupNumberKey(INDEX_TAG.MARK, group, baseOffset)
+export const locationKey = (group: number, baseOffset: number): Buffer =>
+  groupNumberKey(INDEX_TAG.LOCATION, group, baseOffset)
 
 export function checkpointKey(group: number, slot: number, part: number): Buffer {
   const key = groupKey(INDEX_TAG.CHECKPOINT, group, 12)
@@ -98,7 +98,7 @@ export function machineKey(group: number, key: Uint8Array): Buffer {
 export const tagOf = (key: Uint8Array): number => key[0] ?? 0
 /** The LSN or batch number in a key. */
 export const numberOf = (key: Uint8Array): number => readU64(asBuffer(key), 1)
-export const groupOf = (key: Uint8Array): number => asBuffer(key).readUIntBE(1, GROUP_BYTES)
+export const groupInKey = (key: Uint8Array): number => asBuffer(key).readUIntBE(1, GROUP_BYTES)
 /** The slot or offset that follows the group in a key. */
 export const groupNumberOf = (key: Uint8Array): number => readU64(asBuffer(key), GROUP_KEY_BYTES)
 /** The part of a key that the state machine chose. */

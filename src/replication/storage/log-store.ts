@@ -27,8 +27,8 @@ export interface Row {
   readonly value: Uint8Array | undefined
 }
 
-/** Maps offsets to a slot. There is one mark for each applied slot that added records. */
-export interface OffsetMark {
+/** Maps offsets to a slot. There is one location for each applied slot that added records. */
+export interface BatchLocation {
   readonly slot: Slot
   readonly baseOffset: number
   readonly recordCount: number
@@ -42,8 +42,8 @@ export interface AppliedState {
   readonly slot: Slot
   readonly nextOffset: number
   readonly lastAppendedAtMs: number
-  /** Marks added since the group's last update. */
-  readonly marks: readonly OffsetMark[]
+  /** Locations added since the group's last update. */
+  readonly locations: readonly BatchLocation[]
   readonly rows: readonly Row[]
   /** Bytes of all bodies up to `slot`, trimmed ones included. */
   readonly logBytes: number
@@ -109,7 +109,7 @@ export interface DiskSpace {
   readonly freeBytes: number
   /** Absent for a store in memory. */
   readonly sizeBytes?: number
-  /** Whether the disk is too full to take writes (disk-space.ts). */
+  /** Whether the disk is too full to take writes (folder.ts). */
   readonly full: boolean
 }
 
@@ -119,7 +119,7 @@ export interface DiskSpace {
  */
 export interface LogStore {
   readonly identity: StoreIdentity
-  /** The highest durable LSN, excluding startup records. This is the `walSeq` that the broker reports to its peers. */
+  /** The highest durable LSN, excluding startup records. The broker reports it to its peers. */
   readonly durableLsn: number
   /** The `durableLsn` that `recover` found, or 0 before recovery. */
   readonly recoveredLsn: number
@@ -144,7 +144,7 @@ export interface LogStore {
   append(write: JournalWrite): void
   /** Queues applied state for the index; written lazily, never before the journal writes it reflects are durable. */
   indexApplied(update: AppliedState): void
-  /** The `nextOffset` of the last applied state that has reached the index. Reads of marks find the records below it. */
+  /** The `nextOffset` of the last applied state that has reached the index. Reads of locations find the records below it. */
   indexedOffset(group: GroupId): number
   /**
    * Resolves when all queued applied state has reached the index, and the index's backlog is small. Backpressure for callers
@@ -163,21 +163,21 @@ export interface LogStore {
    * Returns entries from `fromSlot` up to `toSlot` that fit in `bytesMax`, but at least one if any exists. Stops before
    * a damaged entry, reports it to `StoreOptions.onDamaged`, and throws `DamagedEntryError` if it is the first. Throws
    * `TrimmedSlotError` if `fromSlot` is below the log start. A concurrent trim can also cause that error, here and in
-   * reads of marks.
+   * reads of locations.
    */
   readEntries(group: GroupId, fromSlot: Slot, toSlot: Slot, bytesMax: number): Promise<readonly Entry[]>
-  /** The mark whose batch holds `offset`, or the first one after it; undefined at the end. Applied state only. */
-  findOffset(group: GroupId, offset: number): Promise<OffsetMark | undefined>
-  /** The first mark appended at or after the time; undefined when there is none. */
+  /** The location whose batch holds `offset`, or the first one after it; undefined at the end. Applied state only. */
+  findOffset(group: GroupId, offset: number): Promise<BatchLocation | undefined>
+  /** The first location appended at or after the time; undefined when there is none. */
   findTime(
     group: GroupId,
     timeMs: number,
-    timeOf?: (mark: OffsetMark) => number,
-  ): Promise<OffsetMark | undefined>
-  /** The first mark that does not lie within the first `bytes` of the log's entries; undefined when there is none. */
-  findBytes(group: GroupId, bytes: number): Promise<OffsetMark | undefined>
-  /** Marks from the one that holds `offset` on, at most `countMax`. */
-  readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]>
+    timeOf?: (location: BatchLocation) => number,
+  ): Promise<BatchLocation | undefined>
+  /** The first location that does not lie within the first `bytes` of the log's entries; undefined when there is none. */
+  findBytes(group: GroupId, bytes: number): Promise<BatchLocation | undefined>
+  /** Locations from the one that holds `offset` on, at most `countMax`. */
+  readLocations(group: GroupId, offset: number, countMax: number): Promise<readonly BatchLocation[]>
   /**
    * Returns one part of the checkpoint at `slot`, or undefined if it is no longer stored. Throws `DamagedEntryError`.
    */

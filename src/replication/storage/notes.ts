@@ -26,28 +26,6 @@ export interface Notes {
   remove(name: NoteName): Promise<void>
 }
 
-export class MemoryNotes implements Notes {
-  readonly #contents = new Map<NoteName, string>()
-
-  async read(name: NoteName): Promise<unknown> {
-    return decodeNote(this.#contents.get(name))
-  }
-
-  async write(name: NoteName, content: unknown): Promise<void> {
-    this.#contents.set(name, encodeNote(content))
-  }
-
-  async remove(name: NoteName): Promise<void> {
-    this.#contents.delete(name)
-  }
-
-  copy(): MemoryNotes {
-    const copy = new MemoryNotes()
-    for (const [name, text] of this.#contents) copy.#contents.set(name, text)
-    return copy
-  }
-}
-
 /** Stores each note as a JSON file in the data folder. */
 export class NotesOnDisk implements Notes {
   readonly #folder: string
@@ -90,6 +68,11 @@ function decodeNote(text: string | undefined): unknown {
   } catch {
     return undefined
   }
+}
+
+/** Existing data folders call the LSN `walSeq`. */
+export function writeClean(notes: Notes, storeId: string, lsn: number): Promise<void> {
+  return notes.write('clean', { storeId, walSeq: lsn })
 }
 
 /** The last LSN at a clean shutdown of this store, or 0 after an unclean one. */

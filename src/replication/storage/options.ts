@@ -77,8 +77,7 @@ export interface StoreFiles {
   readonly journal: KeyValue
   readonly index: KeyValue
   readonly identity: IdentityFile
-  /** Default: kept in memory only. */
-  readonly notes?: Notes
+  readonly notes: Notes
   /** Replaces the index with an empty database. Default: delete all rows. */
   readonly setIndexAside?: () => Promise<void>
 }

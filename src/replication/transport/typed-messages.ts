@@ -10,7 +10,7 @@ import {
   messageToJson,
   parseFields,
 } from './codec/message-json.ts'
-import { isObject } from './codec/request-codec.ts'
+import { isJsonObject } from './codec/request-codec.ts'
 import { headerText, parseJsonBody, RequestProblem } from './http-messages.ts'
 import type { IncomingConnection } from './sockets.ts'
 import type { TransportHandlers } from './transport.ts'
@@ -40,7 +40,7 @@ export async function handleTypedMessage(
 ): Promise<{ readonly messages: readonly unknown[] }> {
   const kinds = KINDS_OF_PATH.get(path) ?? []
   const json = parseJsonBody(body)
-  if (!isObject(json) || !isObject(json['message'])) {
+  if (!isJsonObject(json) || !isJsonObject(json['message'])) {
     const hint = 'For example {"group": 1, "from": 2, "message": {…}}.'
     throw malformedMessage("The body must be an object with 'group', 'from' and 'message'.", hint)
   }

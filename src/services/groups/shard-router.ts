@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { SynodError } from '../../base/errors.ts'
 import { topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
-import { json, type Call, type CallContext, type CallEffect } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call, type CallContext, type CallEffect } from '../../replication/routing/call.ts'
 import type { Router } from '../../replication/routing/router.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Pool } from '../../base/pools/pool.ts'
@@ -52,8 +52,8 @@ export class ShardRouter {
     const { router, coordinators } = this.#parts
     return router.calls.define({
       name,
-      request: json<Request>(),
-      reply: json<Reply>(),
+      request: jsonCodec<Request>(),
+      reply: jsonCodec<Reply>(),
       effect: () => effect,
       run: (request, context) => run(coordinators.of(context.group), request, context),
     })

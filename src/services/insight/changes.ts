@@ -4,7 +4,7 @@ import type { ClusterStatus } from './cluster-status.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { MetadataApplied, MetadataEvent } from '../metadata/machine/outcomes.ts'
 import type { BrokerChange, BrokerCause, ClusterChange } from './port/cluster-events.ts'
-import type { Leadership } from '../../consensus/trace/leadership.ts'
+import type { TermStart } from '../../consensus/trace/leadership.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { isInternalTopic } from '../../base/topic.ts'
 
@@ -53,7 +53,7 @@ export class ChangeRecorder {
     this.caughtUpAtMs = this.#parts.wallMs()
   }
 
-  #elected(group: GroupId, leadership: Leadership): void {
+  #elected(group: GroupId, leadership: TermStart): void {
     const key = `leader ${group} ${leadership.ballot}`
     const timeMs = leadership.sinceMs
     const name = this.#nameOf(group)

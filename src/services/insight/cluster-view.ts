@@ -6,7 +6,7 @@ import { Throttle } from '../../base/time/throttle.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement } from '../../base/topic.ts'
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { Partition } from '../log/replica/partition.ts'
 import { latestRate, intervalAt } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -148,8 +148,8 @@ export class Survey {
     this.#call = node.router.calls.define({
       // Older brokers ignore the scope, and always list their leaders. Stop checks work across versions because of that.
       name: 'led-groups',
-      request: json(scopeSchema),
-      reply: json(),
+      request: jsonCodec(scopeSchema),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run: (scope) => this.ownRows(scope),
     })

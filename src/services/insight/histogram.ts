@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { Partition } from '../log/replica/partition.ts'
 import type { Node } from '../../replication/node.ts'
-import { json, type Call, type CallContext } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call, type CallContext } from '../../replication/routing/call.ts'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type PartitionPlacement, type Topic } from '../../base/topic.ts'
 import type { Histogram, HistogramQuery } from './port/statistics.ts'
@@ -85,7 +85,7 @@ export class HistogramReader {
       for (const group of groups) reply.push(await this.#inTurn(group, untilMs, (log) => search(log, times)))
       return reply
     }
-    const codecs = { request: json(requestSchema), reply: json<(number[] | null)[]>() }
+    const codecs = { request: jsonCodec(requestSchema), reply: jsonCodec<(number[] | null)[]>() }
     return this.#node.router.calls.define({ name, ...codecs, effect: () => 'read-only', run })
   }
 

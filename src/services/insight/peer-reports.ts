@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { json, type Call } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Waiters } from '../../base/time/waiters.ts'
@@ -69,8 +69,8 @@ export class PeerReports {
     this.#options = options
     this.#call = options.calls.define({
       name: 'cluster-changes',
-      request: json(positionSchema.optional()),
-      reply: json<PeerReport>(reportSchema),
+      request: jsonCodec(positionSchema.optional()),
+      reply: jsonCodec<PeerReport>(reportSchema),
       effect: () => 'read-only',
       run: (position, { abort }) => options.report(position, abort?.signal),
     })

@@ -4,7 +4,7 @@ import { sharedRun } from '../../base/time/shared-run.ts'
 import type { Throttle } from '../../base/time/throttle.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import { Partition } from '../log/replica/partition.ts'
 import { addRun, latestRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../log/replica/rate-history.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -29,8 +29,8 @@ export function clusterStatistics(
   const histograms = new HistogramReader(node)
   const brokerCall = calls.define({
     name: 'broker-stats',
-    request: json<undefined>(),
-    reply: json<BrokerStats>(),
+    request: jsonCodec<undefined>(),
+    reply: jsonCodec<BrokerStats>(),
     effect: () => 'read-only',
     run: () => ownStats(node, disk),
   })
@@ -114,8 +114,8 @@ class RateReader {
     this.#node = node
     this.#call = node.router.calls.define({
       name: 'rates',
-      request: json(requestSchema),
-      reply: json(),
+      request: jsonCodec(requestSchema),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run: (request) => [...this.#sumHere(request)],
     })

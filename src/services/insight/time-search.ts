@@ -1,20 +1,23 @@
-import type { OffsetMark } from '../../replication/storage/log-store.ts'
+import type { BatchLocation } from '../../replication/storage/log-store.ts'
 
 /** One row of the index holds this many batches, so reading them costs no more than reading one. */
-const MARKS_PER_READ = 32
+const LOCATIONS_PER_READ = 32
 
 export interface TimedLog {
   readonly logStart: number
   readonly highWatermark: number
   /** At least one batch, beginning with the one that holds the offset. Times never fall as offsets rise. */
-  marks(offset: number, countMax: number): Promise<readonly OffsetMark[]>
+  locations(offset: number, countMax: number): Promise<readonly BatchLocation[]>
 }
 
 /** The times of the first and the last record, or undefined for an empty log. */
 export async function timeSpan(log: TimedLog): Promise<[firstMs: number, lastMs: number] | undefined> {
   const { logStart, highWatermark } = log
   if (logStart >= highWatermark) return undefined
-  const [[first], [last]] = await Promise.all([log.marks(logStart, 1), log.marks(highWatermark - 1, 1)])
+  const [[first], [last]] = await Promise.all([
+    log.locations(logStart, 1),
+    log.locations(highWatermark - 1, 1),
+  ])
   return [first!.appendedAtMs, last!.appendedAtMs]
 }
 
@@ -32,7 +35,11 @@ interface Range {
  */
 export async function offsetsAt(log: TimedLog, times: readonly number[]): Promise<number[]> {
   const { logStart: low, highWatermark: high } = log
-  const span = await timeSpan({ logStart: low, highWatermark: high, marks: (...read) => log.marks(...read) })
+  const span = await timeSpan({
+    logStart: low,
+    highWatermark: high,
+    locations: (...read) => log.locations(...read),
+  })
   const [lowMs, highMs] = span ?? [0, 0]
   return search(log, times, { low, high, lowMs, highMs }, true)
 }
@@ -48,9 +55,11 @@ async function search(
   const inner = times.filter((timeMs) => timeMs > lowMs && timeMs <= highMs)
   if (low >= high || inner.length === 0) return times.map((timeMs) => (timeMs <= lowMs ? low : high))
   const share = mayEstimate ? (inner[inner.length >> 1]! - lowMs) / (highMs - lowMs) : 0.5
-  const probe = Math.max(low, Math.floor(low + share * (high - low)) - MARKS_PER_READ / 2)
-  const marks = (await log.marks(probe, MARKS_PER_READ)).filter(({ baseOffset }) => baseOffset < high)
-  const [first, last] = [marks[0]!, marks.at(-1)!]
+  const probe = Math.max(low, Math.floor(low + share * (high - low)) - LOCATIONS_PER_READ / 2)
+  const locations = (await log.locations(probe, LOCATIONS_PER_READ)).filter(
+    ({ baseOffset }) => baseOffset < high,
+  )
+  const [first, last] = [locations[0]!, locations.at(-1)!]
   const searchPart = (partTimes: readonly number[], part: Range) =>
     search(log, partTimes, part, !mayEstimate || isHalf(part, range))
   const before = times.filter((timeMs) => timeMs <= first.appendedAtMs)
@@ -63,7 +72,7 @@ async function search(
       high: Math.max(low, first.baseOffset),
       highMs: first.appendedAtMs,
     })),
-    ...between.map((timeMs) => marks.find(({ appendedAtMs }) => appendedAtMs >= timeMs)!.baseOffset),
+    ...between.map((timeMs) => locations.find(({ appendedAtMs }) => appendedAtMs >= timeMs)!.baseOffset),
     ...(await searchPart(after, { ...range, low: end, lowMs: last.appendedAtMs })),
   ]
 }

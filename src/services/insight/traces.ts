@@ -9,8 +9,8 @@ import { type TraceRequest, LOG_END_SLOTS } from '../../consensus/trace/recorder
 import type { RecentPast, OriginRun } from '../../consensus/trace/recent-past.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import type { Node } from '../../replication/node.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
-import { LEADERSHIPS_MAX, type Leadership } from '../../consensus/trace/leadership.ts'
+import { jsonCodec, type Call } from '../../replication/routing/call.ts'
+import { LEADERSHIPS_MAX, type TermStart } from '../../consensus/trace/leadership.ts'
 
 /** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
 const POLL_MS = 500
@@ -28,8 +28,10 @@ export class Traces {
     const { router, registry, clock, bootId } = node
     this.#report = router.calls.define({
       name: 'trace',
-      request: json(z.object({ position: z.number(), version: z.number(), slot: z.number().optional() })),
-      reply: json(),
+      request: jsonCodec(
+        z.object({ position: z.number(), version: z.number(), slot: z.number().optional() }),
+      ),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run(request, { group }) {
         const nowMs = clock.nowMs()
@@ -39,8 +41,8 @@ export class Traces {
     })
     this.#past = router.calls.define({
       name: 'recent-past',
-      request: json(z.null()),
-      reply: json(),
+      request: jsonCodec(z.null()),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run(_, { group }) {
         const replica = registry.replica(group)
@@ -119,8 +121,8 @@ function joinPasts(pasts: readonly RecentPast[]): RecentPast {
 }
 
 /** The leader's own account of its election is exact. Otherwise the earliest one is the closest. */
-function joinLeaderships(accounts: readonly Leadership[]): Leadership[] {
-  const best = new Map<string, Leadership>()
+function joinLeaderships(accounts: readonly TermStart[]): TermStart[] {
+  const best = new Map<string, TermStart>()
   for (const account of accounts.toSorted((a, b) => a.sinceMs - b.sinceMs))
     if (!best.has(account.ballot) || account.seenBy === account.leader) best.set(account.ballot, account)
   return [...best.values()]

@@ -20,7 +20,7 @@ import type { Registry } from '../../replication/hosting/registry.ts'
 import { encodeBatch } from './records/record-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { Call } from '../../replication/routing/call.ts'
-import type { Caller, Router } from '../../replication/routing/router.ts'
+import type { CallSource, Router } from '../../replication/routing/router.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
 import type { CommittedBatch } from './port/record.ts'
 import { Partition } from './replica/partition.ts'
@@ -234,7 +234,7 @@ export class PartitionLog implements Log {
     call: Call<Request, Reply>,
     request: Request,
     timeoutMs: number,
-    caller?: Caller,
+    caller?: CallSource,
   ): Promise<Reply> {
     const placement = placementOf(topic, partition)
     if (this.#isDeleted(placement)) throw topicDeleted(topic.name)

@@ -8,7 +8,7 @@ import type { Registry } from '../../replication/hosting/registry.ts'
 import { batchBody, committedBatch, peekBatch } from './records/record-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
-import { json, type Codec } from '../../replication/routing/call.ts'
+import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
 import { Partition } from './replica/partition.ts'
 
 interface Append {
@@ -77,7 +77,7 @@ export function defineRecordCalls(
     append: calls.define({
       name: 'append',
       request: APPEND,
-      reply: json<AppendReceipt>(),
+      reply: jsonCodec<AppendReceipt>(),
       effect: ({ isIdempotent }) => (isIdempotent ? 'idempotent' : 'not-idempotent'),
       isOrdered: true,
       async run(request, { group, timeoutMs }) {
@@ -91,7 +91,7 @@ export function defineRecordCalls(
     }),
     read: calls.define({
       name: 'read',
-      request: json<Omit<ReadBounds, 'signal'> & Consistency>(),
+      request: jsonCodec<Omit<ReadBounds, 'signal'> & Consistency>(),
       reply: READ_RESULT,
       effect: () => 'read-only',
       async run(request, { group, abort }) {
@@ -102,16 +102,16 @@ export function defineRecordCalls(
     }),
     resolve: calls.define({
       name: 'resolve',
-      request: json<{ readonly position: StartPosition } & Consistency>(),
-      reply: json<number>(),
+      request: jsonCodec<{ readonly position: StartPosition } & Consistency>(),
+      reply: jsonCodec<number>(),
       effect: () => 'read-only',
       run: async (request, { group }) =>
         offsetOf(await freshEnough(registry, group, 0, request), request.position),
     }),
     trim: calls.define({
       name: 'trim',
-      request: json(z.int().nonnegative()),
-      reply: json<number>(),
+      request: jsonCodec(z.int().nonnegative()),
+      reply: jsonCodec<number>(),
       effect: () => 'idempotent',
       async run(beforeOffset, { group, timeoutMs }) {
         const partition = registry.leading(group, Partition)

@@ -1,4 +1,4 @@
-import { json, type Call, type CallEffect } from '../../replication/routing/call.ts'
+import { jsonCodec, type Call, type CallEffect } from '../../replication/routing/call.ts'
 import { CONTROLLER_GROUP } from '../../base/ids.ts'
 import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Router } from '../../replication/routing/router.ts'
@@ -25,7 +25,11 @@ export class ControllerCalls {
     this.newRequestId = newId
     this.#group = group
     this.#router = router
-    const shape = { request: json<ControllerRequest>(), reply: json<ControllerResponse>(), effect: effectOf }
+    const shape = {
+      request: jsonCodec<ControllerRequest>(),
+      reply: jsonCodec<ControllerResponse>(),
+      effect: effectOf,
+    }
     this.#request = router.calls.define({
       ...shape,
       name: 'controller',

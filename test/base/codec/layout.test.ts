@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MalformedBytesError } from '../../../src/base/codec/bytes.ts'
 import {
-  bounded,
+  ranged,
   fixedText,
   fromBytes,
   implied,
@@ -23,7 +23,7 @@ const PET = struct({
   kind: implied('pet'),
   species: oneOf(['cat', 'dog']),
   chip: fixedText(2, 'hex'),
-  names: listOf(bounded(u8, 1, 2), shortText),
+  names: listOf(ranged(u8, 1, 2), shortText),
   weight: trailing(u16),
 })
 const REX = { kind: 'pet', species: 'dog', chip: 'beef', names: ['Ré'], weight: undefined } as const

@@ -3,8 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { test } from 'node:test'
 import { Membership } from '../../../src/broker/membership/membership.ts'
 import type { BrokerConfig } from '../../../src/broker/config/config.ts'
-import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts'
-import { openMemoryStore } from '../../support/memory-log-store.ts'
+import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../../support/memory-log-store.ts'
 import { brokerId, storeId } from '../../../src/base/ids.ts'
 import { InvariantError } from '../../../src/base/invariant.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
@@ -12,7 +11,12 @@ import { turns } from '../../support/virtual-clock.ts'
 
 test('a broker rejects a bootstrap request before its store is recovered, and accepts it afterwards', async () => {
   const store = await openMemoryStore(
-    { journal: new PausableKeyValue(), index: new PausableKeyValue(), identity: new MemoryIdentityFile() },
+    {
+      journal: new PausableKeyValue(),
+      index: new PausableKeyValue(),
+      identity: new MemoryIdentityFile(),
+      notes: new MemoryNotes(),
+    },
     {
       brokerId: brokerId(2),
       randomStoreId: () => storeId(randomUUID().replaceAll('-', '')),

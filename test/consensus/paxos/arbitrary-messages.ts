@@ -102,7 +102,7 @@ export const arbitraryHeartbeat: Arbitrary<Heartbeat> = fc.record({
     durableLsn: count,
     isFenced: fc.boolean(),
     view: plain({ bootId, lost: count }),
-    seen: fc.array(plain({ storeId: store, bootId, walSeq: count }), { maxLength: 8 }),
+    seen: fc.array(plain({ storeId: store, bootId, lsn: count }), { maxLength: 8 }),
   }),
 })
 

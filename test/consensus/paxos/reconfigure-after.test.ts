@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Effect, Moment, PaxosEvent } from '../../../src/consensus/paxos/effects.ts'
 import { Paxos } from '../../../src/consensus/paxos/paxos.ts'
-import type { Replica } from '../../../src/base/ids.ts'
+import type { ReplicaId } from '../../../src/base/ids.ts'
 import { clusterWithValue } from './fixtures.ts'
 import { replicaOf, type VirtualCluster } from './virtual-cluster.ts'
 
-const voters = (...ids: number[]): readonly Replica[] => ids.map(replicaOf)
+const voters = (...ids: number[]): readonly ReplicaId[] => ids.map(replicaOf)
 
 /** Sends the leader a request. Returns the new configuration number, or the reason for the rejection. */
 function request(

@@ -14,7 +14,7 @@ import {
   type StateRecord,
 } from '../../../src/consensus/paxos/state.ts'
 import { configurationOf as configurationOfEntry } from '../../../src/consensus/paxos/membership/stop-sign.ts'
-import { brokerId, slot, storeId, type BrokerId, type Replica, type Slot } from '../../../src/base/ids.ts'
+import { brokerId, slot, storeId, type BrokerId, type ReplicaId, type Slot } from '../../../src/base/ids.ts'
 import { ADMITTED } from '../../support/admitted.ts'
 
 /** Small, so that a pull needs several chunks. */
@@ -45,7 +45,7 @@ export interface VirtualReplica {
   applied: string[]
 }
 
-export function replicaOf(id: number): Replica {
+export function replicaOf(id: number): ReplicaId {
   return { broker: brokerId(id), store: storeId(id.toString(16).padStart(32, '0')) }
 }
 
@@ -136,7 +136,7 @@ export class VirtualCluster {
 
   paxos(id: number): Paxos {
     const { paxos } = this.replica(id)
-    if (paxos === undefined) throw new Error(`Replica ${id} is down.`)
+    if (paxos === undefined) throw new Error(`ReplicaId ${id} is down.`)
     return paxos
   }
 
@@ -256,7 +256,7 @@ export class VirtualCluster {
         const at = paxos?.deadlineMs
         if (at === undefined || at > this.nowMs) continue
         this.step(id, { kind: 'tick' })
-        if (paxos?.deadlineMs === at) throw new Error(`Replica ${id} does not move its deadline.`)
+        if (paxos?.deadlineMs === at) throw new Error(`ReplicaId ${id} does not move its deadline.`)
       }
     }
     this.nowMs = end

@@ -6,7 +6,7 @@ import { ENTRY_KIND, initialState, type Entry } from '../../../src/consensus/pax
 import { encodeBatch } from '../../../src/services/log/records/record-batch.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
-import { memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
+import { MemoryNotes, memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
 import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import { brokerId, slot } from '../../../src/base/ids.ts'
 import { producer, record } from '../entries.ts'
@@ -78,14 +78,14 @@ class Replica {
 
   apply(entry: Entry): void {
     this.machine.apply(entry)
-    const { nextOffset, lastAppendedAtMs, mark } = this.machine
+    const { nextOffset, lastAppendedAtMs, location } = this.machine
     this.store.indexApplied({
       group: GROUP,
       slot: entry.slot,
       nextOffset,
       lastAppendedAtMs,
       logBytes: 0,
-      marks: mark === undefined ? [] : [mark],
+      locations: location === undefined ? [] : [location],
       rows: this.machine.takeRows(),
     })
   }
@@ -110,10 +110,10 @@ class Replica {
   /** The state on which two replicas with the same log must agree. */
   async digest(): Promise<string> {
     await this.flush()
-    const marks = await this.store.readMarks(GROUP, 0, 1_000)
+    const locations = await this.store.readLocations(GROUP, 0, 1_000)
     const rows = await this.store.recoverRows(GROUP)
     const text = rows.map(({ key, value }) => `${hex(key)}=${hex(value ?? new Uint8Array())}`)
-    const offsets = marks.map((mark) => `${mark.slot}:${mark.baseOffset}`)
+    const offsets = locations.map((location) => `${location.slot}:${location.baseOffset}`)
     return [this.machine.nextOffset, ...offsets, ...text].join(' ')
   }
 }
@@ -171,6 +171,7 @@ test('bug 14: a replica that lost its whole index rebuilds the same state', asyn
     journal: await journal.crash(() => false, 0),
     index: new MemoryKeyValue(),
     identity: identity as MemoryDisk['identity'],
+    notes: new MemoryNotes(),
   }
   const again = new Replica(left)
   await again.start()

@@ -9,7 +9,7 @@ import {
   type Row,
   type StateMachine,
 } from '../../../src/replication/replica/state-machine.ts'
-import { json } from '../../../src/replication/routing/call.ts'
+import { jsonCodec } from '../../../src/replication/routing/call.ts'
 import type { Node, RunningService } from '../../../src/replication/node.ts'
 import { unknownFeature } from '../../../src/base/feature-level.ts'
 
@@ -64,8 +64,8 @@ export function counterService({ hosting, router, registry }: Node) {
   hosting.addKind(COUNTER_TOPIC)
   const add = router.calls.define({
     name: 'counter.add',
-    request: json(z.int()),
-    reply: json<number>(),
+    request: jsonCodec(z.int()),
+    reply: jsonCodec<number>(),
     effect: () => 'not-idempotent',
     async run(amount, { group, timeoutMs }) {
       const { result } = await registry.leading(group, CounterGroup).propose(encode(amount), timeoutMs)
@@ -74,8 +74,8 @@ export function counterService({ hosting, router, registry }: Node) {
   })
   const get = router.calls.define({
     name: 'counter.get',
-    request: json<undefined>(),
-    reply: json<number>(),
+    request: jsonCodec<undefined>(),
+    reply: jsonCodec<number>(),
     effect: () => 'read-only',
     async run(_request, { group }) {
       const { replica, machine } = registry.leading(group, CounterGroup)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeBody, json } from '../../../src/replication/routing/call.ts'
+import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import { brokerId, topicId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { batch } from '../entries.ts'
@@ -72,7 +72,7 @@ test('an unreadable reply to an append means that the outcome is unknown', async
 
 test("the leader does not write its time into the transport's buffer", async (t) => {
   const { cluster, leader, topic } = await withTopic(t)
-  const sent = Buffer.concat([encodeBody(json(), ACKS), batch()])
+  const sent = Buffer.concat([encodeBody(jsonCodec(), ACKS), batch()])
   const request = { kind: 'append', group: topic.partitions[0]!.group, body: Buffer.from(sent) }
   await cluster.finish(cluster.broker(leader).node.router.calls.serve(request, 1_000))
   assert.deepEqual(request.body, sent)
@@ -108,7 +108,7 @@ test('calls follow a partition that moves away from all of its replicas while th
 
 test("a forwarded append does not use the transport's abort signal, which is costly to create", async (t) => {
   const { cluster, leader, follower, topic } = await withTopic(t)
-  const body = Buffer.concat([encodeBody(json(), ACKS), batch()])
+  const body = Buffer.concat([encodeBody(jsonCodec(), ACKS), batch()])
   const request = { kind: 'append', group: topic.partitions[0]!.group, body }
   const running = {
     deadlineMs: 1_000,
@@ -124,15 +124,13 @@ test("a forwarded append does not use the transport's abort signal, which is cos
 test('asking all brokers leaves out those that are down or reject the call, but hides no bug', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const define = (id: number, run: () => number) =>
-    cluster
-      .broker(id)
-      .node.router.calls.define({
-        name: 'id',
-        request: json(),
-        reply: json(),
-        effect: () => 'read-only',
-        run,
-      })
+    cluster.broker(id).node.router.calls.define({
+      name: 'id',
+      request: jsonCodec(),
+      reply: jsonCodec(),
+      effect: () => 'read-only',
+      run,
+    })
   // Broker 3 does not know the call.
   for (const id of [2, 4]) define(id, () => id)
   const own = t.mock.fn(() => 1)

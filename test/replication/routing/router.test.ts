@@ -4,7 +4,7 @@ import { SynodError, type ErrorCode } from '../../../src/base/errors.ts'
 import type { AnyReplica, Placements } from '../../../src/replication/hosting/group-kind.ts'
 import { Registry } from '../../../src/replication/hosting/registry.ts'
 import { CallTable } from '../../../src/replication/routing/call-table.ts'
-import { encodeBody, json, type Call, type CallEffect } from '../../../src/replication/routing/call.ts'
+import { encodeBody, jsonCodec, type Call, type CallEffect } from '../../../src/replication/routing/call.ts'
 import { Router } from '../../../src/replication/routing/router.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../../src/replication/transport/transport.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/base/ids.ts'
@@ -45,7 +45,7 @@ function open(
       const isCut = new Promise<never>((_resolve, reject) => {
         signal?.addEventListener('abort', () => reject(new PeerLost('The request was cancelled.')))
       })
-      return encodeBody(json(), `${await Promise.race([react(), isCut])} by ${to}`)
+      return encodeBody(jsonCodec(), `${await Promise.race([react(), isCut])} by ${to}`)
     },
   } as unknown as Transport
   const alive = new Set((options.alive ?? [2, 3]).map(brokerId))
@@ -63,8 +63,8 @@ function open(
     name: 'test',
     effect: () => changes,
     isOrdered: changes !== 'read-only',
-    request: json(),
-    reply: json(),
+    request: jsonCodec(),
+    reply: jsonCodec(),
     run: async (_request, { timeoutMs }) => {
       asked.push(`here within ${timeoutMs}`)
       return `${await react()} here`

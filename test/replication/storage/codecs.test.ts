@@ -114,7 +114,7 @@ describe('keys', () => {
 
   for (const [name, encode] of [
     ['runKey', keys.runKey],
-    ['markKey', keys.markKey],
+    ['locationKey', keys.locationKey],
   ] as const) {
     test(`order of ${name} is by group, then by number, and both come back`, () => {
       fc.assert(
@@ -124,7 +124,7 @@ describe('keys', () => {
             Math.sign(Buffer.compare(encode(group, number), encode(otherGroup, otherNumber))),
             expected,
           )
-          assert.equal(keys.groupOf(encode(group, number)), group)
+          assert.equal(keys.groupInKey(encode(group, number)), group)
           assert.equal(keys.groupNumberOf(encode(group, number)), number)
         }),
       )

@@ -7,7 +7,7 @@ import {
   type Scan,
 } from '../../../src/replication/storage/key-value.ts'
 import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
-import type { MemoryDisk } from '../../support/memory-log-store.ts'
+import { MemoryNotes, type MemoryDisk } from '../../support/memory-log-store.ts'
 import type { StoreFiles } from '../../../src/replication/storage/options.ts'
 
 interface Written {
@@ -83,5 +83,6 @@ export function crashingFiles(disk: MemoryDisk): CrashingFiles {
     journal: new CrashingKeyValue(disk.journal),
     index: new CrashingKeyValue(disk.index),
     identity: disk.identity,
+    notes: new MemoryNotes(),
   }
 }

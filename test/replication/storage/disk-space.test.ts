@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isFull, spaceOf } from '../../../src/replication/storage/disk-space.ts'
+import { isFull, spaceOf } from '../../../src/replication/storage/folder.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const GIB = 1024 ** 3

@@ -166,12 +166,12 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(groups[0]?.state.promised.round, 2)
     })
 
-    test('finds marks by offset and by time, in memory and in the database', async (t) => {
+    test('finds locations by offset and by time, in memory and in the database', async (t) => {
       const { host, store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a', 'b', 'c', 'd', 'e', 'f'])])
       store.indexApplied(applied(4))
       host.elapse()
-      await eventually(async () => assert.equal((await store.readMarks(GROUP, 0, 9)).length, 4))
+      await eventually(async () => assert.equal((await store.readLocations(GROUP, 0, 9)).length, 4))
       store.indexApplied(applied(6, 5))
       assert.equal((await store.findOffset(GROUP, 2))?.slot, 3)
       assert.equal((await store.findOffset(GROUP, 5))?.slot, 6)
@@ -181,15 +181,15 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal((await store.findTime(GROUP, 5_001))?.slot, 6)
       assert.equal(await store.findTime(GROUP, 6_001), undefined)
       assert.deepEqual(
-        (await store.readMarks(GROUP, 3, 2)).map((mark) => mark.slot),
+        (await store.readLocations(GROUP, 3, 2)).map((location) => location.slot),
         [4, 5],
       )
     })
 
-    test('finds the mark whose batch of several records holds the offset', async (t) => {
+    test('finds the location whose batch of several records holds the offset', async (t) => {
       const { store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a', 'b'])])
-      const marks = [
+      const locations = [
         { slot: 1 as Slot, baseOffset: 0, recordCount: 10, appendedAtMs: 5 },
         { slot: 2 as Slot, baseOffset: 10, recordCount: 5, appendedAtMs: 5 },
       ]
@@ -199,7 +199,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
         nextOffset: 15,
         lastAppendedAtMs: 5,
         logBytes: 0,
-        marks,
+        locations,
         rows: [],
       })
       assert.equal((await store.findOffset(GROUP, 9))?.baseOffset, 0)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { appliedKey, headKey, INDEX_TAG, markKey } from '../../../src/replication/storage/keys.ts'
+import { appliedKey, headKey, INDEX_TAG, locationKey } from '../../../src/replication/storage/keys.ts'
 import { memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
 import { DamagedIndexError } from '../../../src/replication/storage/storage-errors.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, rowsWithTag, SampleLog, startStore } from './samples.ts'
@@ -57,15 +57,15 @@ test('state machine rows are discarded when the applied row is lost', async () =
 test('a lost offset row is reported as damage instead of being skipped', async () => {
   for (const offset of [0, 3, 5]) {
     const disk = await writtenDisk()
-    await lose(disk, markKey(GROUP, offset))
+    await lose(disk, locationKey(GROUP, offset))
     const { store } = await recovered(disk)
-    await assert.rejects(store.readMarks(GROUP, 0, 100), DamagedIndexError)
+    await assert.rejects(store.readLocations(GROUP, 0, 100), DamagedIndexError)
     await assert.rejects(store.findOffset(GROUP, offset), DamagedIndexError)
   }
 })
 
 test('a key with an unknown tag triggers an index rebuild', async () => {
-  for (const tag of [INDEX_TAG.RUN + 1, INDEX_TAG.MARK + 1]) {
+  for (const tag of [INDEX_TAG.RUN + 1, INDEX_TAG.LOCATION + 1]) {
     const disk = await writtenDisk()
     const key = Buffer.from([tag, 7])
     await disk.index.batch([{ type: 'put', key, value: Buffer.alloc(8) }], { sync: true })

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import type { RecoveredGroup } from '../../../src/replication/storage/log-store.ts'
-import { memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
+import { MemoryNotes, memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
 import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import type { StoreTuning } from '../../../src/replication/storage/options.ts'
 import type { Entry, StateRecord } from '../../../src/consensus/paxos/state.ts'
@@ -206,7 +206,7 @@ class Run {
       key: Buffer.from(key),
       value: Buffer.from(String(to)),
     }))
-    const marks = model.entries.slice(model.applied, to).map((entry) => ({
+    const locations = model.entries.slice(model.applied, to).map((entry) => ({
       slot: entry.slot,
       baseOffset: entry.slot - 1,
       recordCount: 1,
@@ -218,7 +218,7 @@ class Run {
       nextOffset: to,
       lastAppendedAtMs: 10 * to,
       logBytes: 0,
-      marks,
+      locations,
       rows,
     })
     for (const row of rows) model.rows.set(row.key.toString(), row.value.toString())
@@ -241,6 +241,7 @@ class Run {
       journal: leftJournal,
       index: loss === 'folder' ? new MemoryKeyValue() : leftIndex,
       identity: this.#disk.identity,
+      notes: new MemoryNotes(),
     }
     await this.check(await this.start())
   }
@@ -270,13 +271,13 @@ class Run {
       const rows = await this.store.recoverRows(recovered.group)
       const plain = new Map(rows.map((row) => [row.key.toString(), String(row.value)] as const))
       assert.equal(textOf(plain), model.rowsAt.get(applied.slot), `rows as of slot ${applied.slot}`)
-      const marks = await this.store.readMarks(recovered.group, 0, 1e6)
+      const locations = await this.store.readLocations(recovered.group, 0, 1e6)
       assert.deepEqual(
-        marks.map((mark) => mark.slot),
+        locations.map((location) => location.slot),
         model.entries.slice(0, applied.slot).map((entry) => entry.slot),
       )
-      for (const mark of marks)
-        assert.deepEqual(await this.store.findOffset(recovered.group, mark.baseOffset), mark)
+      for (const location of locations)
+        assert.deepEqual(await this.store.findOffset(recovered.group, location.baseOffset), location)
       model.applied = applied.slot
       model.rows.clear()
       for (const [key, value] of plain) model.rows.set(key, value)

@@ -152,14 +152,14 @@ export async function bodiesOf(
   return entries.map((entry) => Buffer.from(entry.body).toString())
 }
 
-/** Marks of one record each: slot s holds offset s - 1, appended at 1000 * s. */
+/** Locations of one record each: slot s holds offset s - 1, appended at 1000 * s. */
 export function applied(to: number, from = 1, group = GROUP): Parameters<JournaledStore['indexApplied']>[0] {
-  const marks = Array.from({ length: Math.max(0, to - from + 1) }, (_, index) => ({
+  const locations = Array.from({ length: Math.max(0, to - from + 1) }, (_, index) => ({
     slot: slot(from + index),
     baseOffset: from + index - 1,
     recordCount: 1,
     appendedAtMs: 1_000 * (from + index),
   }))
   const rows = [{ key: Buffer.from('last'), value: Buffer.from(String(to)) }]
-  return { group, slot: slot(to), nextOffset: to, lastAppendedAtMs: 1_000 * to, logBytes: 0, marks, rows }
+  return { group, slot: slot(to), nextOffset: to, lastAppendedAtMs: 1_000 * to, logBytes: 0, locations, rows }
 }

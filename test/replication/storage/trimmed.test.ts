@@ -105,7 +105,7 @@ test('trimmed entries leave the index and the journal, and reading them fails', 
   ])
   await assert.rejects(bodiesOf(store, 4, 10), TrimmedSlotError)
   assert.equal(await rowCount(disk, INDEX_TAG.RUN), 6)
-  assert.equal(await rowCount(disk, INDEX_TAG.MARK), 6)
+  assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 6)
   assert.equal((await store.findOffset(GROUP, 4))?.slot, 5)
   assert.equal((await store.findTime(GROUP, 0))?.slot, 5)
   const records = await disk.journal.scan({ ...tagRange(3, 4), countMax: 100 })
@@ -118,12 +118,12 @@ test('trimmed entries leave the index and the journal, and reading them fails', 
 test('a row of offsets that reaches over the start of a log stays until all of it lies below', async () => {
   const disk = memoryDisk()
   const { store, log, flush } = await trimmed(disk, 3)
-  assert.equal(await rowCount(disk, INDEX_TAG.MARK), 3)
+  assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 3)
   assert.equal((await store.findOffset(GROUP, 4))?.slot, 5)
   assert.equal((await store.findOffset(GROUP, 0))?.slot, 5)
   await persist(store, GROUP, [log.begin(8)])
   await flush(30)
-  assert.equal(await rowCount(disk, INDEX_TAG.MARK), 2)
+  assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 2)
   assert.equal((await store.findOffset(GROUP, 8))?.slot, 9)
 })
 
@@ -199,9 +199,9 @@ test('a reset to a checkpoint beyond the log discards all entries and state mach
   store.indexApplied({ ...applied(21, 21), rows: [] })
   await flush(5)
   assert.deepEqual(await bodiesOf(store, 21, 30), ['body 21'])
-  assert.equal(await rowCount(disk, INDEX_TAG.MARK), 1)
+  assert.equal(await rowCount(disk, INDEX_TAG.LOCATION), 1)
   assert.deepEqual(
-    (await store.readMarks(GROUP, 20, 9)).map((mark) => mark.slot),
+    (await store.readLocations(GROUP, 20, 9)).map((location) => location.slot),
     [21],
   )
   await store.close()
@@ -225,7 +225,7 @@ test('a read that races with a trim reports the trim, not damage', async () => {
     await flush(30)
     return scan.call(disk.index, range)
   }
-  await assert.rejects(store.readMarks(GROUP, 4, 2), TrimmedSlotError)
+  await assert.rejects(store.readLocations(GROUP, 4, 2), TrimmedSlotError)
   assert.deepEqual([host.failures, host.warnings], [[], []])
 })
 

@@ -5,7 +5,7 @@ import { PartitionStates } from '../../../src/services/insight/cluster-events.ts
 import { ClusterView, type ReplicaRow } from '../../../src/services/insight/cluster-view.ts'
 import { CLUSTER_FEED } from '../../../src/api/http/feeds/cluster-feed.ts'
 import { pumpFeed, type FeedSink } from '../../../src/api/http/feeds/feed.ts'
-import { encodeBody, json } from '../../../src/replication/routing/call.ts'
+import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import type { ClusterEvent } from '../../../src/services/insight/port/cluster-events.ts'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
@@ -110,7 +110,7 @@ test('a peer with a malformed report counts as one that does not report', async 
   ]
   const odd: typeof serve = async (request, ...more) =>
     request.kind === 'cluster-changes' && reports.length > 0
-      ? encodeBody(json(), reports.shift())
+      ? encodeBody(jsonCodec(), reports.shift())
       : serve(request, ...more)
   t.mock.method(calls, 'serve', odd)
   const feed = watch(t, cluster, cluster.others(leader)[0]!)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
-import { encodeBody, json } from '../../../src/replication/routing/call.ts'
+import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
 
@@ -98,7 +98,7 @@ test('stop checks work in both directions between this version and e0c1003c', as
     )
   }
   for (const id of [2, 3]) {
-    const [{ calls }, reply] = [cluster.broker(id).node.router, encodeBody(json(), await oldReply(id))]
+    const [{ calls }, reply] = [cluster.broker(id).node.router, encodeBody(jsonCodec(), await oldReply(id))]
     const serve = calls.serve.bind(calls)
     const asOld: typeof serve = async (request, ...more) =>
       request.kind === 'led-groups' ? reply : serve(request, ...more)

@@ -4,12 +4,12 @@ import fc from 'fast-check'
 
 import { bucketsOf, edgesOf } from '../../../src/services/insight/histogram.ts'
 import { offsetsAt } from '../../../src/services/insight/time-search.ts'
-import type { OffsetMark } from '../../../src/replication/storage/log-store.ts'
+import type { BatchLocation } from '../../../src/replication/storage/log-store.ts'
 import { slot } from '../../../src/base/ids.ts'
 
 function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number])[], trimmedCount = 0) {
   let [end, timeMs] = [0, 1_000]
-  const all = batches.map(([recordCount, pauseMs], index): OffsetMark => {
+  const all = batches.map(([recordCount, pauseMs], index): BatchLocation => {
     end += recordCount
     return {
       slot: slot(index + 1),
@@ -24,14 +24,14 @@ function logOf(batches: readonly (readonly [recordCount: number, pauseMs: number
     lastMs: timeMs,
     logStart: kept[0]?.baseOffset ?? end,
     highWatermark: end,
-    marks(offset: number, countMax: number) {
+    locations(offset: number, countMax: number) {
       assert.ok(offset >= log.logStart && offset < end, `Offset ${offset} is outside the log.`)
       log.readCount++
-      const at = kept.findIndex((mark) => mark.baseOffset + mark.recordCount > offset)
+      const at = kept.findIndex((location) => location.baseOffset + location.recordCount > offset)
       return Promise.resolve(kept.slice(at, at + countMax))
     },
     scan: (times: number[]) =>
-      times.map((ms) => kept.find((mark) => mark.appendedAtMs >= ms)?.baseOffset ?? end),
+      times.map((ms) => kept.find((location) => location.appendedAtMs >= ms)?.baseOffset ?? end),
   }
   return log
 }

@@ -29,7 +29,7 @@ function open(bytesMax: number, pace?: LoadPace) {
     nowMs: () => clock.nowMs,
     store: {
       indexedOffset: () => Infinity,
-      readMarks: async (_group, offset, countMax) =>
+      readLocations: async (_group, offset, countMax) =>
         range(offset, Math.min(countMax, 10)).map((baseOffset) => ({
           slot: slot(baseOffset + 1),
           baseOffset,

@@ -39,7 +39,7 @@ test('a committed batch stays in memory, even beyond the budget, until the index
   const look = async () => [
     await cluster.read(leader, topic),
     await partition.offsetAt(0),
-    (await partition.marks(0, 9)).map(({ baseOffset }) => baseOffset),
+    (await partition.locations(0, 9)).map(({ baseOffset }) => baseOffset),
   ]
   assert.deepEqual(await cluster.finish(look()), [['a'], 0, [0]])
   const batchNow = async () => (await cluster.finish(partition.read(readAll(topic)))).batches[0]

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { RecentLatency } from '../../../src/base/observability/recent-latency.ts'
+import { RecentLatency } from '../../../src/base/observability/stages.ts'
 import { INTERVAL_MS, INTERVALS_MAX, RateHistory } from '../../../src/services/log/replica/rate-history.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 

@@ -2,7 +2,7 @@ import {
   sameReplica,
   type BrokerId,
   type GroupId,
-  type Replica,
+  type ReplicaId,
   type StoreId,
 } from '../../../src/base/ids.ts'
 import type { Random } from '../../support/random.ts'
@@ -13,7 +13,7 @@ const POLL_EVERY_MS = 100
 
 /** A reconfiguration in progress. */
 interface Change {
-  readonly voters: readonly Replica[]
+  readonly voters: readonly ReplicaId[]
   /** The change is abandoned if it is not complete by this time. */
   readonly giveUpAtMs: number
   isOrdered: boolean
@@ -22,10 +22,10 @@ interface Change {
 interface GroupRecord {
   /** Brokers that have been given a replica. */
   readonly holders: Set<BrokerId>
-  learners: readonly Replica[]
+  learners: readonly ReplicaId[]
   change: Change | undefined
   /** Requested configurations. An appended stop-sign can still be chosen after its change was abandoned. */
-  ordered: { readonly after: number; readonly voters: readonly Replica[] }[]
+  ordered: { readonly after: number; readonly voters: readonly ReplicaId[] }[]
 }
 
 /**
@@ -53,7 +53,7 @@ export class Membership {
     return this.record(group).holders.has(broker)
   }
 
-  learners(group: GroupId): readonly Replica[] {
+  learners(group: GroupId): readonly ReplicaId[] {
     return this.record(group).learners
   }
 
@@ -79,12 +79,12 @@ export class Membership {
     return this.records.get(group) as GroupRecord
   }
 
-  private newest(group: GroupId): readonly Replica[] {
+  private newest(group: GroupId): readonly ReplicaId[] {
     return this.context.oracles.of(group).protocol.newest.voters
   }
 
   /** The voters of each configuration that may follow the newest. */
-  private possible(group: GroupId): (readonly Replica[])[] {
+  private possible(group: GroupId): (readonly ReplicaId[])[] {
     const { number } = this.context.oracles.of(group).protocol.newest
     const record = this.record(group)
     record.ordered = record.ordered.filter((order) => order.after >= number)
@@ -127,7 +127,7 @@ export class Membership {
   }
 
   /** Usually proposes to replace a lost store with its broker's new one. Undefined if no store was lost. */
-  private renewed(now: readonly Replica[]): readonly Replica[] | undefined {
+  private renewed(now: readonly ReplicaId[]): readonly ReplicaId[] | undefined {
     const { context, random } = this
     const next = now.map((voter) => {
       const store = context.brokers.get(voter.broker)?.disk.storeId ?? voter.store
@@ -138,7 +138,7 @@ export class Membership {
   }
 
   /** A store that has lost writes never gets a vote again. */
-  private isLost({ broker, store }: Replica): boolean {
+  private isLost({ broker, store }: ReplicaId): boolean {
     const { faultyDisks, brokers, oracles } = this.context
     return (
       broker === faultyDisks.lossy &&
@@ -219,7 +219,7 @@ export class Membership {
     )
   }
 
-  private announce(group: GroupId, learners: readonly Replica[]): void {
+  private announce(group: GroupId, learners: readonly ReplicaId[]): void {
     const { context, random } = this
     this.record(group).learners = learners
     for (const broker of context.brokers.values())
@@ -241,7 +241,7 @@ export function hasNewStore(
   id: BrokerId,
   store: StoreId,
 ): boolean {
-  const isGivenVote = (voters: readonly Replica[]) =>
+  const isGivenVote = (voters: readonly ReplicaId[]) =>
     voters.some((voter) => sameReplica(voter, { broker: id, store }))
   const isFirst = configuration.voters.some((voter) => voter.store === store)
   return !isFirst && groups.some((group) => !isGivenVote(oracles.of(group).protocol.newest.voters))

@@ -7,7 +7,7 @@ import {
   storeId,
   type BrokerId,
   type GroupId,
-  type Replica,
+  type ReplicaId,
 } from '../../../src/base/ids.ts'
 import { EventQueue } from '../../support/event-queue.ts'
 import { Random } from '../../support/random.ts'
@@ -72,7 +72,7 @@ class World implements CoreContext {
     this.trace = new Trace(this.queue, isTraced)
     this.judge = new Judge(mutant.ignored)
     this.network = new Network(this.queue, this.random.fork('network'), this.swarm)
-    const all: Replica[] = []
+    const all: ReplicaId[] = []
     for (let id = 1; id <= this.swarm.brokerCount + this.swarm.spareCount; id++)
       all.push({ broker: brokerId(id), store: storeId(String(id).padStart(32, '0')) })
     const voters = all.slice(0, this.swarm.brokerCount)
@@ -218,7 +218,7 @@ class World implements CoreContext {
    * A wiped broker pulls from the voters that it knows. If all their replicas are deleted, only the control plane,
    * which has stopped, or a consistency check can point it to the new voters.
    */
-  private isStranded(broker: SimulatedBroker, { store }: Replica, group: GroupId): boolean {
+  private isStranded(broker: SimulatedBroker, { store }: ReplicaId, group: GroupId): boolean {
     if (this.swarm.digestEveryMs !== Infinity || broker.disk.storeId === store) return false
     const known = broker.replica(group)?.paxos.configuration.voters ?? []
     return known.every(({ broker: id }) => id === broker.id || !this.membership.isHolder(group, id))

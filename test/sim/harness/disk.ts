@@ -1,10 +1,8 @@
-import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
 import { MemoryKeyValue } from '../../support/memory-key-value.ts'
-import { MemoryNotes } from '../../../src/replication/storage/notes.ts'
-import { storeId, type BrokerId, type Replica, type StoreId } from '../../../src/base/ids.ts'
+import { storeId, type BrokerId, type ReplicaId, type StoreId } from '../../../src/base/ids.ts'
 import type { EventQueue } from '../../support/event-queue.ts'
 import type { Random } from '../../support/random.ts'
 import { operationOf, corruptBody, corruptRecord, type OfflineCorruption } from './corruption.ts'
@@ -12,6 +10,7 @@ import { FaultyDatabase, type DatabaseTiming, type DurableData } from './databas
 import type { SharedMutant } from './mutant.ts'
 import type { SharedSwarm } from './swarm.ts'
 import { TRACED, type Trace } from './trace.ts'
+import { MemoryIdentityFile, MemoryNotes } from '../../support/memory-log-store.ts'
 
 export interface DiskContext {
   readonly queue: EventQueue
@@ -43,7 +42,7 @@ const INDEX_LOSSES = ['nothing', 'end', 'holes', 'unsynced', 'everything'] as co
  * batches, and the index may lose any batches that are not in a synced table.
  */
 export class Disk {
-  private readonly self: Replica
+  private readonly self: ReplicaId
   private readonly context: DiskContext
   private readonly random: Random
   private identity = new MemoryIdentityFile()
@@ -59,7 +58,7 @@ export class Disk {
   /** Changes when the disk is wiped. */
   storeId: StoreId
 
-  constructor(self: Replica, context: DiskContext, random: Random) {
+  constructor(self: ReplicaId, context: DiskContext, random: Random) {
     this.self = self
     this.context = context
     this.random = random

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { MemoryIdentityFile } from '../../../src/replication/storage/identity.ts'
 import type { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import type { KeyValue, WriteOperation, Pair } from '../../../src/replication/storage/key-value.ts'
 import { IDENTITY_KEY } from '../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../src/replication/storage/log-store.ts'
-import { openMemoryStore, type MemoryDisk } from '../../support/memory-log-store.ts'
+import {
+  MemoryIdentityFile,
+  MemoryNotes,
+  openMemoryStore,
+  type MemoryDisk,
+} from '../../support/memory-log-store.ts'
 import { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import {
   DamagedEntryError,
@@ -47,6 +51,7 @@ async function writeDisk(): Promise<WrittenDisk> {
     journal: new MemoryKeyValue(),
     index: new MemoryKeyValue(),
     identity: new MemoryIdentityFile(),
+    notes: new MemoryNotes(),
   }
   const host = new TestHost()
   const tuning = { indexSettleBytes: 300, sweepCountMin: 1, sweepCountMax: 2 }
@@ -145,8 +150,8 @@ async function check(
     checkTail(recovered, written)
     await checkEntries(store, group, written)
     await tolerate(async () => {
-      const marks = await store.readMarks(group, 0, 100)
-      const offsets = marks.map((mark) => mark.baseOffset)
+      const locations = await store.readLocations(group, 0, 100)
+      const offsets = locations.map((location) => location.baseOffset)
       assert.deepEqual(offsets, [...Array(done.nextOffset).keys()], 'No record is skipped silently.')
     })
     await tolerate(async () => {
@@ -204,6 +209,7 @@ async function open(disk: {
   readonly journal: KeyValue
   readonly index: KeyValue
   readonly identity: MemoryIdentityFile
+  readonly notes: MemoryNotes
 }): Promise<void | { readonly store: JournaledStore; readonly found: readonly RecoveredGroup[] }> {
   try {
     const store = await openMemoryStore(disk, new TestHost().options())
@@ -223,7 +229,12 @@ export const storageTarget: FuzzTarget = {
     await fc.assert(
       fc.asyncProperty(fc.array(damage, { minLength: 1, maxLength: 3 }), fc.nat(), async (damages, draw) => {
         const source = new ByteSource(draw)
-        const left = { journal: disk.journal.copy(), index: disk.index.copy(), identity: disk.identity }
+        const left = {
+          journal: disk.journal.copy(),
+          index: disk.index.copy(),
+          identity: disk.identity,
+          notes: new MemoryNotes(),
+        }
         for (const one of damages) await mutate(left[one.database], one, source)
         const opened = await open(left)
         if (opened === undefined) return

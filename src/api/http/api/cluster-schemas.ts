@@ -2,7 +2,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { mapStages, STAGES } from '../../../base/observability/stages.ts'
-import { LEADERSHIP_REASONS, type Leadership } from '../../../consensus/trace/leadership.ts'
+import { LEADERSHIP_REASONS, type TermStart } from '../../../consensus/trace/leadership.ts'
 import type { Operation } from '../../../services/metadata/port/operation.ts'
 import { timeText } from '../records/timestamp.ts'
 import {
@@ -33,7 +33,7 @@ export const leadershipShape = {
   ).optional(),
 }
 
-export function leadershipJson({ ballot, leader, previous, reason, leaderlessMs }: Leadership) {
+export function leadershipJson({ ballot, leader, previous, reason, leaderlessMs }: TermStart) {
   return { ballot, leader: String(leader), previous: previous?.toString(), reason, leaderlessMs }
 }
 

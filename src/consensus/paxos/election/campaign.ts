@@ -141,7 +141,7 @@ function lead(
     peers: core.voters.filter((voter) => voter !== core.self).map((voter) => newPeer(voter, nowMs)),
     ownAccepted: 0 as Slot,
     ownWrites: [{ persistId, lastSlot: log.lastSlot }],
-    marks: [],
+    commitTimes: [],
     lastBatch: undefined,
     reads: { waiting: [], probed: [], readId: 0, acknowledged: new Set(), retryAtMs: NEVER },
     transfer: undefined,

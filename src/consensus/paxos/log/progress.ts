@@ -1,11 +1,11 @@
-import { sameReplica, type BrokerId, type Replica, type Slot } from '../../../base/ids.ts'
+import { sameReplica, type BrokerId, type ReplicaId, type Slot } from '../../../base/ids.ts'
 import type { VoterProgress } from '../../../base/status.ts'
 import type { Core } from '../core.ts'
 import type { Leadership, Learner, Peer } from '../volatile.ts'
 
-/** The resolution of commit times, in marks per maxLagMs. */
-const MARKS_PER_MAX_LAG = 16
-const MARKS_MAX = 64
+/** The resolution of commit times, in times per maxLagMs. */
+const COMMIT_TIMES_PER_MAX_LAG = 16
+const COMMIT_TIMES_MAX = 64
 
 export function newPeer(broker: BrokerId, nowMs: number): Peer {
   const zero = 0 as Slot
@@ -31,12 +31,12 @@ export function findPeer(leadership: Leadership, broker: BrokerId): Peer | undef
 }
 
 /** Records when the slots from `firstSlot` on were chosen. Nearby commits share the earlier time. */
-export function markChosen(core: Core, leadership: Leadership, firstSlot: number): void {
-  const { marks } = leadership
-  const last = marks[marks.length - 1]
-  if (last !== undefined && core.nowMs - last.atMs < core.tuning.maxLagMs / MARKS_PER_MAX_LAG) return
-  marks.push({ firstSlot, atMs: core.nowMs })
-  if (marks.length > MARKS_MAX) marks.shift()
+export function noteCommitTime(core: Core, leadership: Leadership, firstSlot: number): void {
+  const { commitTimes } = leadership
+  const last = commitTimes[commitTimes.length - 1]
+  if (last !== undefined && core.nowMs - last.atMs < core.tuning.maxLagMs / COMMIT_TIMES_PER_MAX_LAG) return
+  commitTimes.push({ firstSlot, atMs: core.nowMs })
+  if (commitTimes.length > COMMIT_TIMES_MAX) commitTimes.shift()
 }
 
 /** The highest slot at which the voter's log is known to match the leader's. */
@@ -55,10 +55,10 @@ function lagMs(core: Core, leadership: Leadership, peer: Peer): number {
 
 /** Roughly how long ago a slot was chosen. */
 function lateMs(core: Core, leadership: Leadership, missing: number): number {
-  const { marks } = leadership
-  for (let index = marks.length - 1; index >= 0; index--) {
-    const mark = marks[index]
-    if (mark !== undefined && (mark.firstSlot <= missing || index === 0)) return core.nowMs - mark.atMs
+  const { commitTimes } = leadership
+  for (let index = commitTimes.length - 1; index >= 0; index--) {
+    const time = commitTimes[index]
+    if (time !== undefined && (time.firstSlot <= missing || index === 0)) return core.nowMs - time.atMs
   }
   return 0
 }
@@ -103,7 +103,7 @@ function passes(core: Core, leadership: Leadership, peer: Peer, test: VoterTest)
 }
 
 /** Whether the replica is a learner and close enough to become a voter (docs/protocol-leaders.md#reconfiguration). */
-export function isLearnerReady(core: Core, leadership: Leadership, replica: Replica): boolean {
+export function isLearnerReady(core: Core, leadership: Leadership, replica: ReplicaId): boolean {
   const learner = core.learners.find((one) => sameReplica(one.replica, replica))
   return learner !== undefined && learnerProgress(core, leadership, learner).inSync
 }

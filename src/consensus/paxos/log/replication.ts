@@ -4,7 +4,7 @@ import { sameBallot } from '../ballot.ts'
 import { NEVER, type Core } from '../core.ts'
 import { TAIL_SLOTS, learnChosen } from './learner.ts'
 import type { Promised } from '../messages.ts'
-import { findPeer, markChosen } from './progress.ts'
+import { findPeer, noteCommitTime } from './progress.ts'
 import { entryBytes } from './replica-log.ts'
 import { reconsider, stepDown } from '../election/role.ts'
 import type { Leadership, Peer } from '../volatile.ts'
@@ -25,7 +25,7 @@ export function countAccepted(core: Core, leadership: Leadership): void {
     if (count >= core.majority) quorumSlot = slot
   }
   if (quorumSlot <= log.commit) return
-  markChosen(core, leadership, log.commit + 1)
+  noteCommitTime(core, leadership, log.commit + 1)
   learnChosen(core, quorumSlot, leadership.ballot)
   if (core.leadership !== leadership) return
   const { nowMs, tuning } = core
@@ -296,7 +296,7 @@ function goIdle(core: Core, leadership: Leadership): void {
 /** A voter that returns later gets the missing entries from the store. */
 function releaseTail(core: Core, leadership: Leadership): void {
   leadership.lastBatch = undefined
-  leadership.marks = leadership.marks.slice(-1)
+  leadership.commitTimes = leadership.commitTimes.slice(-1)
   core.log.dropChosen(core.log.commit, 0)
 }
 

@@ -1,4 +1,4 @@
-import { sameReplica, type BrokerId, type Replica } from '../../../base/ids.ts'
+import { sameReplica, type BrokerId, type ReplicaId } from '../../../base/ids.ts'
 import { campaign, prepare } from '../election/campaign.ts'
 import { isEligible, mayLead } from '../election/connectivity.ts'
 import type { Core } from '../core.ts'
@@ -16,7 +16,7 @@ import type { Activation, Leadership } from '../volatile.ts'
  * succeeds immediately, so retrying is safe. If `after` names the current configuration, a stop-sign is appended even
  * then.
  */
-export function onReconfigure(core: Core, token: number, voters: readonly Replica[], after?: number): void {
+export function onReconfigure(core: Core, token: number, voters: readonly ReplicaId[], after?: number): void {
   const { leadership, configuration } = core
   const endsCurrent = after === configuration.number
   if (!endsCurrent && sameVoters(configuration.voters, voters)) {
@@ -33,7 +33,7 @@ export function onReconfigure(core: Core, token: number, voters: readonly Replic
   appendControl(core, leadership, ENTRY_KIND.STOPSIGN, encodeStopSign({ number, voters }))
 }
 
-function refusalOf(core: Core, voters: readonly Replica[]): ReconfigureRefusal | undefined {
+function refusalOf(core: Core, voters: readonly ReplicaId[]): ReconfigureRefusal | undefined {
   const { leadership } = core
   if (!isValid(voters)) return 'invalid'
   if (leadership === undefined) return 'not-leader'
@@ -43,7 +43,7 @@ function refusalOf(core: Core, voters: readonly Replica[]): ReconfigureRefusal |
   return haveMajorities(core, leadership, voters) ? undefined : 'not-enough-in-sync'
 }
 
-function isValid(voters: readonly Replica[]): boolean {
+function isValid(voters: readonly ReplicaId[]): boolean {
   return (
     voters.length >= 1 &&
     voters.length <= VOTERS_MAX &&
@@ -52,16 +52,16 @@ function isValid(voters: readonly Replica[]): boolean {
   )
 }
 
-function isVoting(core: Core, replica: Replica): boolean {
+function isVoting(core: Core, replica: ReplicaId): boolean {
   return core.configuration.voters.some((voter) => sameReplica(voter, replica))
 }
 
-function sameVoters(a: readonly Replica[], b: readonly Replica[]): boolean {
+function sameVoters(a: readonly ReplicaId[], b: readonly ReplicaId[]): boolean {
   return a.length === b.length && a.every((voter) => b.some((other) => sameReplica(voter, other)))
 }
 
 /** The old majority must choose the stop-sign, and the new one must activate it. The caller checks the added voters. */
-function haveMajorities(core: Core, leadership: Leadership, voters: readonly Replica[]): boolean {
+function haveMajorities(core: Core, leadership: Leadership, voters: readonly ReplicaId[]): boolean {
   if (countInSync(core, leadership) < core.majority) return false
   const ready = voters.filter(
     (voter) =>
@@ -111,7 +111,7 @@ function answerRequest(core: Core): void {
   else core.effects.push({ kind: 'reconfigureRefused', token, reason: 'under-way' })
 }
 
-export function onLearners(core: Core, replicas: readonly Replica[], since = 0): void {
+export function onLearners(core: Core, replicas: readonly ReplicaId[], since = 0): void {
   core.setLearners(replicas, since)
   if (core.leadership !== undefined) notifyLearners(core, core.leadership)
   reconsider(core)

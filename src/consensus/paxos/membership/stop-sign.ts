@@ -1,5 +1,5 @@
 import { invariant } from '../../../base/invariant.ts'
-import type { BrokerId, Replica, StoreId } from '../../../base/ids.ts'
+import type { BrokerId, ReplicaId, StoreId } from '../../../base/ids.ts'
 import { ENTRY_KIND, VOTERS_MAX, type Configuration, type Entry } from '../state.ts'
 
 /** The number and the voters of the next configuration. */
@@ -41,7 +41,7 @@ export function decodeStopSign(body: Uint8Array): StopSign | undefined {
     count <= VOTERS_MAX &&
     body.length === HEADER_BYTES + count * VOTER_BYTES
   if (!isWellFormed) return undefined
-  const voters: Replica[] = []
+  const voters: ReplicaId[] = []
   for (let at = HEADER_BYTES; voters.length < count; at += VOTER_BYTES) {
     let store = ''
     for (let index = 0; index < STORE_BYTES; index++)

@@ -3,19 +3,19 @@ const BUSY_MS = 50
 /** Background work resumes after this many pauses, so that constant load cannot starve it. */
 const BUSY_PAUSES_MAX = 20
 
-export interface ThrottleOptions {
+export interface BackgroundPaceOptions {
   /** Age of the oldest unsynced write. */
   readonly oldestPendingMs: () => number
   readonly schedule: (run: () => void, delayMs: number) => void
 }
 
 /** Pauses one background task so that journal writes get the disk first. */
-export class Throttle {
+export class BackgroundPace {
   isStopped = false
-  readonly #options: ThrottleOptions
+  readonly #options: BackgroundPaceOptions
   #resume: () => void = () => {}
 
-  constructor(options: ThrottleOptions) {
+  constructor(options: BackgroundPaceOptions) {
     this.#options = options
   }
 

@@ -5,7 +5,7 @@ import type { JournalWriter } from '../journal/journal-writer.ts'
 import type { KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { StoreTuning } from '../options.ts'
-import { Throttle, type ThrottleOptions } from './background-pace.ts'
+import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts'
 
 /** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80
@@ -21,7 +21,7 @@ const GROWTH_SHARE = 1 / 4
 /** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
 const FREED_GROUPS_MAX = 64
 
-export interface CollectorOptions extends ThrottleOptions {
+export interface CollectorOptions extends BackgroundPaceOptions {
   readonly tuning: StoreTuning
   /** The number of existing groups, and the LSN at which that number is valid. */
   readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
@@ -54,7 +54,7 @@ interface Window {
  * It persists a floor before it deletes a record, so a missing LSN above the floor always means damage (J4). The floor
  * never exceeds the LSN that the index has in synced tables, and stays below the newest record.
  */
-export class Collector {
+export class GarbageCollector {
   readonly #journal: KeyValue
   readonly #index: LogIndex
   readonly #options: CollectorOptions
@@ -65,22 +65,22 @@ export class Collector {
   #left = { count: 0, bytes: 0 }
   readonly #freedGroups: GroupId[] = []
   #running: Promise<void> | undefined
-  readonly #throttle: Throttle
+  readonly #pace: BackgroundPace
 
   constructor(journal: KeyValue, index: LogIndex, floor: Floor, options: CollectorOptions) {
     this.#journal = journal
     this.#index = index
     this.#floor = floor
     this.#options = options
-    this.#throttle = new Throttle(options)
+    this.#pace = new BackgroundPace(options)
   }
 
   /** Starts a background pass if there is enough garbage. Call it after an index batch. */
   startWhenDue(): void {
-    if (this.#running !== undefined || this.#throttle.isStopped || !this.#isDue) return
+    if (this.#running !== undefined || this.#pace.isStopped || !this.#isDue) return
     this.#running = this.#collect()
       .catch((error: unknown) => {
-        this.#throttle.stop()
+        this.#pace.stop()
         this.#options.onStopped(error)
       })
       .finally(() => (this.#running = undefined))
@@ -93,7 +93,7 @@ export class Collector {
 
   /** Resolves when the current window is finished. */
   async stop(): Promise<void> {
-    this.#throttle.stop()
+    this.#pace.stop()
     await this.#running
   }
 
@@ -121,7 +121,7 @@ export class Collector {
     await this.#compact(this.#journal, { from: FLOOR_KEY, below: FLOOR_KEY })
     const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
     let fromLsn = 1
-    while (!this.#throttle.isStopped) {
+    while (!this.#pace.isStopped) {
       // Include garbage created during this pass. With a short retention, that is most of it.
       const windowBytes = this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
       const window = await this.#nextWindow(fromLsn, floorLsn, windowBytes)
@@ -180,8 +180,8 @@ export class Collector {
   }
 
   async #free(window: Window, floorLsn: number): Promise<void> {
-    await this.#throttle.yieldToWrites()
-    if (this.#throttle.isStopped) return
+    await this.#pace.yieldToWrites()
+    if (this.#pace.isStopped) return
     await this.#raiseFloor(floorLsn)
     const { sweepCountMax } = this.#options.tuning
     for (let at = 0; at < window.lsns.length; at += sweepCountMax)
@@ -196,8 +196,8 @@ export class Collector {
 
   async #compactFreedGroups(): Promise<void> {
     for (const group of this.#freedGroups.splice(0)) {
-      for (const tag of [INDEX_TAG.RUN, INDEX_TAG.MARK, INDEX_TAG.MACHINE]) {
-        if (this.#throttle.isStopped) return
+      for (const tag of [INDEX_TAG.RUN, INDEX_TAG.LOCATION, INDEX_TAG.MACHINE]) {
+        if (this.#pace.isStopped) return
         await this.#compact(this.#index.base, groupRange(tag, group))
       }
     }
@@ -208,7 +208,7 @@ export class Collector {
     const { nowMs } = this.#options
     const startedAtMs = nowMs()
     await database.compact(range)
-    await this.#throttle.pause(nowMs() - startedAtMs)
+    await this.#pace.pause(nowMs() - startedAtMs)
   }
 
   #garbage(fromLsn: number, toLsn: number, countMax: number): ReturnType<KeyValue['scan']> {

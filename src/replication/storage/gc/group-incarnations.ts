@@ -26,7 +26,7 @@ export class GroupIncarnations {
 
   /** Registers an incarnation that recovery found. */
   found(number: GroupId): void {
-    const group = groupOf(number)
+    const group = groupOfIncarnation(number)
     if (number > this.numberOf(group)) this.#newest.set(group, number)
   }
 
@@ -66,7 +66,7 @@ export class GroupIncarnations {
 }
 
 /** The group id of an incarnation number. */
-export function groupOf(number: GroupId): GroupId {
+export function groupOfIncarnation(number: GroupId): GroupId {
   return (number % INCARNATION_STEP) as GroupId
 }
 

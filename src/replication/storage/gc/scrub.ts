@@ -5,15 +5,15 @@ import type { ScrubResult } from '../log-store.ts'
 import { isDamaged } from '../read/entry-reader.ts'
 import type { StoreReader } from '../read/store-reader.ts'
 import { TrimmedSlotError } from '../storage-errors.ts'
-import { groupOf, type GroupIncarnations } from './group-incarnations.ts'
-import { Throttle, type ThrottleOptions } from './background-pace.ts'
+import { groupOfIncarnation, type GroupIncarnations } from './group-incarnations.ts'
+import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts'
 
 /** Bytes read between two pauses. */
 const PAGE_BYTES = 512 * 1024
 /** Approximate cost of reading an entry, excluding its body. */
 const ENTRY_BYTES = 64
 
-export interface ScrubOptions extends ThrottleOptions {
+export interface ScrubOptions extends BackgroundPaceOptions {
   readonly index: LogIndex
   readonly reader: StoreReader
   readonly incarnations: GroupIncarnations
@@ -27,11 +27,11 @@ export interface ScrubOptions extends ThrottleOptions {
 export class Scrub {
   readonly #options: ScrubOptions
   #running: Promise<ScrubResult> | undefined
-  readonly #throttle: Throttle
+  readonly #pace: BackgroundPace
 
   constructor(options: ScrubOptions) {
     this.#options = options
-    this.#throttle = new Throttle(options)
+    this.#pace = new BackgroundPace(options)
   }
 
   /** Runs one pass. Concurrent callers share the pass in progress. */
@@ -42,7 +42,7 @@ export class Scrub {
 
   /** Resolves when the current page is finished. */
   async stop(): Promise<void> {
-    this.#throttle.stop()
+    this.#pace.stop()
     // The caller of `run` receives the error.
     await this.#running?.catch(() => {})
   }
@@ -58,8 +58,8 @@ export class Scrub {
         result.damagedPartCount += page.damagedPartCount
         unpaidBytes += page.bytes
         if (unpaidBytes < PAGE_BYTES) continue
-        await this.#throttle.pause((unpaidBytes / bytesPerSecondMax) * 1_000)
-        await this.#throttle.yieldToWrites()
+        await this.#pace.pause((unpaidBytes / bytesPerSecondMax) * 1_000)
+        await this.#pace.yieldToWrites()
         unpaidBytes = 0
       }
     }
@@ -69,11 +69,11 @@ export class Scrub {
   /** Stops if the group is deleted during the pass. Continues at the new log start if it is trimmed. */
   async *#pages(number: GroupId): AsyncGenerator<ScrubResult> {
     const { index, reader } = this.#options
-    const group = groupOf(number)
+    const group = groupOfIncarnation(number)
     let from = 0
     for (;;) {
       const log = index.groups.get(number)
-      if (log === undefined || this.#isGone(number) || this.#throttle.isStopped) return
+      if (log === undefined || this.#isGone(number) || this.#pace.isStopped) return
       from = Math.max(from, firstSlotOf(log))
       if (from > log.lastSlot) break
       const slots = await this.#unlessGone(
@@ -114,7 +114,7 @@ export class Scrub {
   /** Whether this incarnation has ended. The index may still list it, and a newer one may exist. */
   #isGone(number: GroupId): boolean {
     const { index, incarnations } = this.#options
-    const group = groupOf(number)
+    const group = groupOfIncarnation(number)
     return (
       !index.groups.has(number) || incarnations.hasEnded(group) || incarnations.numberOf(group) !== number
     )

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../../base/ids.ts'
-import type { Collector } from './collector.ts'
+import type { GarbageCollector } from './collector.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
 import { deletedKey, groupNumberOf, groupRange, INDEX_TAG } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
@@ -28,7 +28,7 @@ interface UnfreedGroup {
  */
 export class Sweeper {
   readonly #index: LogIndex
-  readonly #collector: Collector
+  readonly #collector: GarbageCollector
   readonly #stepCountMin: number
   /** Deleted groups that may still have rows. */
   readonly #unfreed: Map<GroupId, UnfreedGroup>
@@ -36,7 +36,7 @@ export class Sweeper {
   /** `stepCountMin` is the number of rows that a step may free even if none were written. */
   constructor(
     index: LogIndex,
-    collector: Collector,
+    collector: GarbageCollector,
     start: { readonly unfreed: ReadonlyMap<GroupId, DeletedRow>; readonly stepCountMin: number },
   ) {
     this.#index = index
@@ -96,8 +96,8 @@ export class Sweeper {
   /** Returns true if the group has no rows left. */
   async #freeRows(base: KeyValue, group: GroupId, unfreed: UnfreedGroup, budget: Budget): Promise<boolean> {
     const { pending } = this.#index
-    const { RUN, REPAIRED, MARK, MACHINE, CHECKPOINT } = INDEX_TAG
-    for (const tag of [RUN, REPAIRED, MARK, MACHINE, CHECKPOINT]) {
+    const { RUN, REPAIRED, LOCATION, MACHINE, CHECKPOINT } = INDEX_TAG
+    for (const tag of [RUN, REPAIRED, LOCATION, MACHINE, CHECKPOINT]) {
       for await (const page of scanPages(base, { ...groupRange(tag, group), countMax: budget.pageCount })) {
         const rows = page.slice(0, Math.max(0, budget.left))
         budget.left -= rows.length

@@ -1,8 +1,8 @@
 import type { GroupLog } from '../index/group-log.ts'
 import { scanPages, type KeyValue, type WriteOperation } from '../key-value.ts'
-import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
+import { groupNumberOf, groupRange, INDEX_TAG, locationKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import { marksEnd, readMarkRow } from '../index/location-rows.ts'
+import { locationsEnd, readLocationRow } from '../index/location-rows.ts'
 import { readPartRow, readRun, runBytes } from '../index/rows.ts'
 
 /** Checkpoint parts examined per group and step. A group has at most four checkpoints. */
@@ -15,7 +15,7 @@ export interface Budget {
 }
 
 /**
- * Frees a group's runs and offset marks below the log start, and checkpoints that its state record no longer lists.
+ * Frees a group's runs and batch locations below the log start, and checkpoints that its state record no longer lists.
  * Their journal records become garbage, because that state record supersedes them (J3). Returns false if the budget ran
  * out first. Must not run while an index batch is being written.
  */
@@ -29,12 +29,12 @@ export async function freeTrimmed(
   await freeParts(base, index, log, operations)
   budget.left -= operations.length
   const areRunsDone = await freeRuns(base, index, log, { operations, budget })
-  const areMarksDone = await freeMarks(base, log, { operations, budget })
+  const areLocationsDone = await freeLocations(base, log, { operations, budget })
   if (operations.length > 0) {
     index.pending.addOperations(operations)
     index.pending.of(log).isHeadChanged = true
   }
-  return areRunsDone && areMarksDone
+  return areRunsDone && areLocationsDone
 }
 
 interface Sweep {
@@ -91,18 +91,18 @@ async function freeRuns(
   return true
 }
 
-async function freeMarks(base: KeyValue, log: GroupLog, { operations, budget }: Sweep): Promise<boolean> {
+async function freeLocations(base: KeyValue, log: GroupLog, { operations, budget }: Sweep): Promise<boolean> {
   const firstOffset = log.state?.logStart.offset ?? 0
   if (firstOffset === 0) return true
   const range = {
-    from: markKey(log.group, 0),
-    below: markKey(log.group, firstOffset),
+    from: locationKey(log.group, 0),
+    below: locationKey(log.group, firstOffset),
     countMax: budget.pageCount,
   }
   for await (const page of scanPages(base, range)) {
     for (const { key, value } of page) {
       // The last row may extend past the log start.
-      if (marksEnd(readMarkRow(key, value) ?? []) > firstOffset) continue
+      if (locationsEnd(readLocationRow(key, value) ?? []) > firstOffset) continue
       if (budget.left <= 0) return false
       budget.left--
       operations.push({ type: 'del', key })

@@ -1,4 +1,4 @@
-import { bounded, fromBytes, repeated, struct, toBytes, u8, type Layout } from '../../../base/codec/layout.ts'
+import { ranged, fromBytes, repeated, struct, toBytes, u8, type Layout } from '../../../base/codec/layout.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Row } from '../log-store.ts'
 
@@ -23,7 +23,7 @@ const ROW: Layout<Row> = {
     return { key: reader.bytes(keyLength), value: reader.bytes(valueLength) }
   },
 }
-const PART = struct({ version: bounded(u8, VERSION, VERSION), rows: repeated(ROW) })
+const PART = struct({ version: ranged(u8, VERSION, VERSION), rows: repeated(ROW) })
 
 /** Lazily splits the rows of a state machine into parts that are stored and sent separately. An empty table has none. */
 export function* encodeRows(all: Iterable<Row>, partBytesMax = PART_BYTES_MAX): Generator<Uint8Array> {

@@ -5,14 +5,14 @@ import { invariant } from '../../../base/invariant.ts'
 import {
   runBytes,
   type DeletedRow,
-  type Run,
+  type EntryRun,
   type CheckpointPart,
   type Head,
   type AppliedProgress,
   type IndexedPersist,
 } from './rows.ts'
 import type { WriteOperation } from '../key-value.ts'
-import type { OffsetMark } from '../log-store.ts'
+import type { BatchLocation } from '../log-store.ts'
 
 const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
 
@@ -35,7 +35,7 @@ export interface GroupLog {
   bytes: number
   applied: AppliedProgress
   /** Locations of repaired entries, by slot. Undefined until the first repair. */
-  repaired: Map<number, Run> | undefined
+  repaired: Map<number, EntryRun> | undefined
   /**
    * Recovery only: the index holds a newer state of this group than the record being replayed. `lastSlot` is then
    * unreliable, so every record must truncate.
@@ -149,8 +149,8 @@ export function newestCheckpoint({ logStart, checkpoints }: StateRecord): number
 /** Approximate memory overhead of a pending row. */
 const ROW_BYTES = 48
 
-/** Approximate memory size of a pending offset mark. */
-const MARK_BYTES = 64
+/** Approximate memory size of a pending batch location. */
+const LOCATION_BYTES = 64
 
 /** Approximate size of a journal value that holds only a state record. */
 export const STATE_VALUE_BYTES = 256
@@ -159,16 +159,16 @@ export const STATE_VALUE_BYTES = 256
 export class GroupChanges {
   isHeadChanged = false
   /** Live runs, ascending. A run that is truncated within the same batch never reaches the database. */
-  readonly runs: Run[] = []
+  readonly runs: EntryRun[] = []
   /** Runs of older batches are dead from this slot on, if their LSN is below `cutLsn`. */
   cutFrom = Infinity
   cutLsn = 0
-  readonly droppedRuns: Run[] = []
+  readonly droppedRuns: EntryRun[] = []
   /** `runFirst` is the first slot of the run in the same journal record, or 0 if there is none. */
   readonly supersededStates: { readonly lsn: number; readonly runFirst: number }[] = []
   /** Keyed by slot. Undefined deletes the repair. */
-  readonly repairs = new Map<number, Run | undefined>()
-  marks: OffsetMark[] = []
+  readonly repairs = new Map<number, EntryRun | undefined>()
+  locations: BatchLocation[] = []
   readonly parts: CheckpointPart[] = []
   applied: AppliedProgress | undefined
   /** Keyed by the row's key as latin1. An undefined value deletes the row. */
@@ -185,7 +185,7 @@ export class GroupChanges {
     this.#layer = layer
   }
 
-  addRun(run: Run): void {
+  addRun(run: EntryRun): void {
     this.runs.push(run)
     this.#layer.bytes += run.value.length + ROW_BYTES
   }
@@ -200,13 +200,13 @@ export class GroupChanges {
   }
 
   /** `older` is an earlier repair of the same slot. */
-  addRepair(run: Run, older: Run | undefined): void {
+  addRepair(run: EntryRun, older: EntryRun | undefined): void {
     if (older !== undefined) this.dropRepair(older)
     this.repairs.set(run.first, run)
     this.#layer.bytes += run.value.length + ROW_BYTES
   }
 
-  dropRepair(run: Run): void {
+  dropRepair(run: EntryRun): void {
     this.repairs.set(run.first, undefined)
     this.#layer.addGarbage(run.lsn, runBytes(run))
   }
@@ -216,9 +216,9 @@ export class GroupChanges {
     else this.supersededStates.push({ lsn, runFirst })
   }
 
-  addMarks(marks: readonly OffsetMark[]): void {
-    for (const mark of marks) this.marks.push(mark)
-    this.#layer.bytes += marks.length * MARK_BYTES
+  addLocations(locations: readonly BatchLocation[]): void {
+    for (const location of locations) this.locations.push(location)
+    this.#layer.bytes += locations.length * LOCATION_BYTES
   }
 
   addPart(part: CheckpointPart): void {
@@ -226,11 +226,11 @@ export class GroupChanges {
     this.#layer.bytes += 28 + ROW_BYTES
   }
 
-  /** Discards the pending rows and marks, because a checkpoint has replaced the log that produced them. */
+  /** Discards the pending rows and locations, because a checkpoint has replaced the log that produced them. */
   resetMachine(): void {
     this.isMachineReset = true
     this.machineRows.clear()
-    this.marks = []
+    this.locations = []
   }
 
   putMachineRow(key: Uint8Array, value: Uint8Array | undefined): void {

@@ -21,7 +21,7 @@ import {
   runKey,
 } from '../keys.ts'
 import { DamagedIndexError, DamagedStoreError } from '../storage-errors.ts'
-import { markPuts } from './location-rows.ts'
+import { locationPuts } from './location-rows.ts'
 import {
   encodeApplied,
   encodeDeleted,
@@ -34,7 +34,7 @@ import {
   runBytes,
   runEntry,
   type PartRow,
-  type Run,
+  type EntryRun,
 } from './rows.ts'
 
 const PAGE = 1_000
@@ -82,7 +82,7 @@ function putRows(group: GroupId, changes: GroupChanges, number: number, puts: Wr
     const key = repairedKey(group, slot)
     puts.push(run === undefined ? { type: 'del', key } : { type: 'put', key, value: run.value })
   }
-  for (const put of markPuts(group, changes.marks)) puts.push(put)
+  for (const put of locationPuts(group, changes.locations)) puts.push(put)
   if (changes.applied !== undefined) {
     const key = appliedKey(group)
     puts.push({ type: 'put', key, value: encodeApplied(key, { number, ...changes.applied }) })
@@ -151,7 +151,7 @@ async function dropReplaced(base: KeyValue, { layer, group, changes, operations 
 async function dropDead(base: KeyValue, dropping: Dropping): Promise<void> {
   const { layer, group, changes, log, operations } = dropping
   const live = new Set(changes.runs.map((run) => run.lsn))
-  const dropRun = (run: Run): void => {
+  const dropRun = (run: EntryRun): void => {
     if (!live.has(run.lsn) && run.lsn !== log.stateLsn) layer.addGarbage(run.lsn, runBytes(run))
   }
   changes.droppedRuns.forEach(dropRun)
@@ -207,7 +207,11 @@ async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog)
 }
 
 /** The run with the highest first slot that is not above `slot`. */
-export async function runAtOrBelow(base: KeyValue, group: GroupId, slot: number): Promise<Run | undefined> {
+export async function runAtOrBelow(
+  base: KeyValue,
+  group: GroupId,
+  slot: number,
+): Promise<EntryRun | undefined> {
   const below = runKey(group, slot + 1)
   const [pair] = await base.scan({ from: runKey(group, 0), below, reverse: true, countMax: 1 })
   return pair === undefined ? undefined : readRun(pair.key, groupNumberOf(pair.key), pair.value)

@@ -98,7 +98,7 @@ export class LogIndex {
     const { slot, nextOffset, lastAppendedAtMs, logBytes } = update
     const changes = this.pending.of(log)
     if (update.isReset === true) changes.resetMachine()
-    changes.addMarks(update.marks)
+    changes.addLocations(update.locations)
     for (const row of update.rows) changes.putMachineRow(row.key, row.value)
     changes.applied = { slot, nextOffset, lastAppendedAtMs, logBytes }
     log.applied = changes.applied

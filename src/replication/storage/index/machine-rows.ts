@@ -1,7 +1,7 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { GroupLog } from './group-log.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
-import { groupOf, groupRange, INDEX_TAG, machinePartOf, tagRange } from '../keys.ts'
+import { groupInKey, groupRange, INDEX_TAG, machinePartOf, tagRange } from '../keys.ts'
 import type { Row } from '../log-store.ts'
 import { readMachineValue } from './rows.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
@@ -20,12 +20,14 @@ export async function checkMachineRows(
   for await (const page of scanPages(index, { ...range, countMax: PAGE_COUNT })) {
     for (const { key, value } of page) {
       plainValue(key, value)
-      const log = groups.get(groupOf(key) as GroupId)
+      const log = groups.get(groupInKey(key) as GroupId)
       const { applied, state } = log ?? {}
       // Before the first applied entry, rows can come only from the checkpoint at the log start.
       const isBare = state !== undefined && state.logStart.partCount === 0
       if (isBare && applied !== undefined && applied.slot < state.logStart.slot)
-        throw new DamagedIndexError(`Group ${groupOf(key)} has state machine rows but has applied nothing.`)
+        throw new DamagedIndexError(
+          `Group ${groupInKey(key)} has state machine rows but has applied nothing.`,
+        )
     }
   }
 }
@@ -47,6 +49,6 @@ export async function readMachineRows(index: KeyValue, group: GroupId): Promise<
 function plainValue(key: Uint8Array, value: Uint8Array): Uint8Array {
   const plain = readMachineValue(key, value)
   if (plain === undefined)
-    throw new DamagedIndexError(`A row of group ${groupOf(key)}'s state machine is damaged.`)
+    throw new DamagedIndexError(`A row of group ${groupInKey(key)}'s state machine is damaged.`)
   return plain
 }

@@ -133,14 +133,14 @@ export function encodeRun(key: Uint8Array, lsn: number, entries: readonly RunEnt
 }
 
 /** The entries `first` to `last` of one journal record. A newer run may shadow the upper slots. */
-export interface Run {
+export interface EntryRun {
   readonly first: number
   readonly last: number
   readonly lsn: number
   readonly value: Buffer
 }
 
-export function readRun(key: Uint8Array, first: number, bytes: Uint8Array): Run | undefined {
+export function readRun(key: Uint8Array, first: number, bytes: Uint8Array): EntryRun | undefined {
   const value = asBuffer(bytes)
   const count = (value.length - RUN_HEAD_BYTES) / RUN_ENTRY_BYTES
   if (!Number.isInteger(count) || count < 1 || !isSealed(key, value)) return undefined
@@ -148,14 +148,14 @@ export function readRun(key: Uint8Array, first: number, bytes: Uint8Array): Run 
 }
 
 /** Total size of the run's bodies. */
-export function runBytes(run: Run): number {
+export function runBytes(run: EntryRun): number {
   let bytes = 0
   for (let slot = run.first; slot <= run.last; slot++) bytes += runEntry(run, slot).bodyLength
   return bytes
 }
 
 /** The run must cover the slot. */
-export function runEntry(run: Run, slot: number): RunEntry {
+export function runEntry(run: EntryRun, slot: number): RunEntry {
   const reader = new ByteReader(run.value, RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first))
   return { origin: BALLOT.read(reader), chain: reader.u32(), bodyLength: reader.u32() }
 }
@@ -171,7 +171,7 @@ export interface IndexedPersist {
   readonly lsn: number
   readonly isRepair: boolean
   readonly state: StateRecord | undefined
-  readonly run: Run | undefined
+  readonly run: EntryRun | undefined
   /** A checkpoint part. Such a persist contains nothing else. */
   readonly part: CheckpointPart | undefined
   readonly lastChain: number

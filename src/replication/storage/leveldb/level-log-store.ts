@@ -1,8 +1,18 @@
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
+import { open, readdir } from 'node:fs/promises'
 import { storeId } from '../../../base/ids.ts'
-import { spaceOf } from '../disk-space.ts'
-import { exists, makeDatabasePrivate, makeFolder, readText, syncFolder, replaceFile } from '../folder.ts'
+import {
+  exists,
+  isGone,
+  makeDatabasePrivate,
+  makeFolder,
+  readText,
+  replaceFile,
+  spaceOf,
+  syncFolder,
+  unreadable,
+} from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
 import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
@@ -12,7 +22,6 @@ import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-er
 import { CrashLoopGuard } from './crash-loop-guard.ts'
 import { openLevelIndex } from './level-index.ts'
 import { LevelKeyValue, type LevelOptions } from './level-key-value.ts'
-import { preloadLogs } from './level-logs.ts'
 import { findTruncatedTables, tablesIn } from './level-tables.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -26,13 +35,10 @@ type Supplied = 'randomStoreId' | 'nowMs' | 'schedule' | 'space'
 /** The clock, timers, randomness and disk space default to those of the system. */
 export type LevelStoreOptions = Omit<StoreOptions, Supplied> & Partial<Pick<StoreOptions, Supplied>>
 
-/** A store in a folder: `journal/` and `index/` are LevelDB databases, `store.json` says whose they are. */
-export type LevelLogStore = JournaledStore
-export const LevelLogStore = { open: openLevelStore } as const
-
 /**
- * Opens the store in the folder, or formats a new one. Throws DataFolderError if the folder is in use, is inaccessible,
- * or belongs to another broker. Throws DamagedStoreError if its contents are corrupt or inconsistent.
+ * Opens the store in the folder, or formats a new one. `journal/` and `index/` are LevelDB databases, and `store.json` says
+ * whose they are. Throws DataFolderError if the folder is in use, is inaccessible, or belongs to another broker.
+ * Throws DamagedStoreError if its contents are corrupt or inconsistent.
  */
 export async function openLevelStore(folder: string, options: LevelStoreOptions): Promise<JournaledStore> {
   const notes = new NotesOnDisk(folder)
@@ -166,5 +172,42 @@ class IdentityFileOnDisk implements IdentityFile {
   async write(identity: StoreIdentity): Promise<void> {
     await replaceFile(this.#path, `${formatIdentity(identity)}\n`)
     await syncFolder(dirname(dirname(this.#path)))
+  }
+}
+
+/** Files that LevelDB reads completely when it opens a database. */
+const READ_AT_OPEN = /^(?:CURRENT|MANIFEST-\d+|\d+\.log)$/
+const PART_BYTES = 256 * 1024
+
+/**
+ * Loads the database's logs into the page cache. Call it before opening the database: LevelDB treats an I/O error as
+ * the end of a log, and silently deletes the unread rest. Throws DataFolderError if a file cannot be read completely.
+ */
+async function preloadLogs(folder: string): Promise<void> {
+  const part = Buffer.allocUnsafe(PART_BYTES)
+  for (const name of await namesIn(folder))
+    if (READ_AT_OPEN.test(name)) await readToEnd(join(folder, name), part)
+}
+
+async function namesIn(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder)
+  } catch (error) {
+    if (isGone(error)) return []
+    throw unreadable(folder, error)
+  }
+}
+
+async function readToEnd(path: string, part: Buffer): Promise<void> {
+  try {
+    const file = await open(path, 'r')
+    try {
+      for (let count = 1; count > 0;) count = (await file.read(part)).bytesRead
+    } finally {
+      await file.close()
+    }
+  } catch (error) {
+    // A file disappears if another broker is using the folder. LevelDB will report the held lock.
+    if (!isGone(error)) throw unreadable(path, error)
   }
 }

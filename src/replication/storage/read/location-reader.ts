@@ -1,30 +1,30 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { GroupLog } from '../index/group-log.ts'
 import { scanPages, type Pair } from '../key-value.ts'
-import { groupRange, INDEX_TAG, markKey } from '../keys.ts'
-import type { OffsetMark } from '../log-store.ts'
+import { groupRange, INDEX_TAG, locationKey } from '../keys.ts'
+import type { BatchLocation } from '../log-store.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import { marksEnd, MARKS_PER_ROW, readMarkRow } from '../index/location-rows.ts'
+import { locationsEnd, LOCATIONS_PER_ROW, readLocationRow } from '../index/location-rows.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 /**
- * A snapshot of a group's marks: database rows below `baseBelow`, followed by the marks in memory. Marks never change,
- * because only chosen entries are applied. After a power failure the database may hold marks beyond the applied
+ * A snapshot of a group's locations: database rows below `baseBelow`, followed by the locations in memory. Locations never change,
+ * because only chosen entries are applied. After a power failure the database may hold locations beyond the applied
  * position, which are hidden.
  */
-interface Marks {
+interface Locations {
   readonly index: LogIndex
   readonly group: GroupId
-  readonly inMemory: readonly OffsetMark[]
+  readonly inMemory: readonly BatchLocation[]
   readonly baseBelow: number
-  /** Every offset in [firstOffset, endOffset) is covered by a mark. */
+  /** Every offset in [firstOffset, endOffset) is covered by a location. */
   readonly firstOffset: number
   readonly endOffset: number
 }
 
-function marksOf(index: LogIndex, log: GroupLog): Marks {
-  const older = index.flushing?.groups.get(log.group)?.marks ?? []
-  const newer = index.pending.groups.get(log.group)?.marks ?? []
+function locationsOf(index: LogIndex, log: GroupLog): Locations {
+  const older = index.flushing?.groups.get(log.group)?.locations ?? []
+  const newer = index.pending.groups.get(log.group)?.locations ?? []
   const inMemory = older.length === 0 ? [...newer] : [...older, ...newer]
   const { nextOffset } = log.applied
   return {
@@ -42,47 +42,47 @@ export async function findTime(
   index: LogIndex,
   log: GroupLog,
   timeMs: number,
-  timeOf = (mark: OffsetMark) => mark.appendedAtMs,
-): Promise<OffsetMark | undefined> {
-  const marks = marksOf(index, log)
+  timeOf = (location: BatchLocation) => location.appendedAtMs,
+): Promise<BatchLocation | undefined> {
+  const locations = locationsOf(index, log)
   let low = log.state?.logStart.offset ?? 0
-  let high = marks.baseBelow
-  let found: OffsetMark | undefined
+  let high = locations.baseBelow
+  let found: BatchLocation | undefined
   while (low < high) {
     const middle = Math.floor((low + high) / 2)
-    const [mark] = await baseMarks(marks, middle, 1)
-    if (mark === undefined) high = middle
-    else if (timeOf(mark) >= timeMs) {
-      found = mark
-      high = Math.min(middle, mark.baseOffset)
-    } else low = mark.baseOffset + mark.recordCount
+    const [location] = await baseLocations(locations, middle, 1)
+    if (location === undefined) high = middle
+    else if (timeOf(location) >= timeMs) {
+      found = location
+      high = Math.min(middle, location.baseOffset)
+    } else low = location.baseOffset + location.recordCount
   }
-  return found ?? marks.inMemory.find((mark) => timeOf(mark) >= timeMs)
+  return found ?? locations.inMemory.find((location) => timeOf(location) >= timeMs)
 }
 
-/** See `LogStore.readMarks`. */
-export async function readMarks(
+/** See `LogStore.readLocations`. */
+export async function readLocations(
   index: LogIndex,
   log: GroupLog,
   from: number,
   countMax: number,
-): Promise<readonly OffsetMark[]> {
-  const marks = marksOf(index, log)
-  const offset = Math.max(from, marks.firstOffset)
-  const found = await baseMarks(marks, offset, countMax)
-  for (const mark of marks.inMemory) {
+): Promise<readonly BatchLocation[]> {
+  const locations = locationsOf(index, log)
+  const offset = Math.max(from, locations.firstOffset)
+  const found = await baseLocations(locations, offset, countMax)
+  for (const location of locations.inMemory) {
     if (found.length >= countMax) break
-    if (mark.baseOffset + mark.recordCount > offset) found.push(mark)
+    if (location.baseOffset + location.recordCount > offset) found.push(location)
   }
-  checkDense(marks, { offset, countMax }, found)
+  checkDense(locations, { offset, countMax }, found)
   return found
 }
 
-/** Offsets have no gaps. Without this check, a lost mark would make readers skip records. */
+/** Offsets have no gaps. Without this check, a lost location would make readers skip records. */
 function checkDense(
-  { group, endOffset }: Marks,
+  { group, endOffset }: Locations,
   { offset, countMax }: { readonly offset: number; readonly countMax: number },
-  found: readonly OffsetMark[],
+  found: readonly BatchLocation[],
 ): void {
   let next = offset
   for (const { baseOffset, recordCount } of found) {
@@ -95,17 +95,21 @@ function checkDense(
 }
 
 /**
- * Reads marks from the database, starting with the one that holds the offset. Applying entries again after a restart
- * can create overlapping rows with equal marks, so duplicates are skipped.
+ * Reads locations from the database, starting with the one that holds the offset. Applying entries again after a restart
+ * can create overlapping rows with equal locations, so duplicates are skipped.
  */
-async function baseMarks(marks: Marks, offset: number, countMax: number): Promise<OffsetMark[]> {
-  const found: OffsetMark[] = []
-  if (offset >= marks.baseBelow) return found
-  for await (const row of rowsFrom(marks, offset, countMax)) {
-    for (const mark of verified(marks.group, row)) {
-      if (mark.baseOffset >= marks.baseBelow) return found
-      if (mark.baseOffset + mark.recordCount <= Math.max(offset, marksEnd(found))) continue
-      found.push(mark)
+async function baseLocations(
+  locations: Locations,
+  offset: number,
+  countMax: number,
+): Promise<BatchLocation[]> {
+  const found: BatchLocation[] = []
+  if (offset >= locations.baseBelow) return found
+  for await (const row of rowsFrom(locations, offset, countMax)) {
+    for (const location of verified(locations.group, row)) {
+      if (location.baseOffset >= locations.baseBelow) return found
+      if (location.baseOffset + location.recordCount <= Math.max(offset, locationsEnd(found))) continue
+      found.push(location)
       if (found.length === countMax) return found
     }
   }
@@ -114,20 +118,20 @@ async function baseMarks(marks: Marks, offset: number, countMax: number): Promis
 
 /** The row that holds the offset, and those after it. */
 async function* rowsFrom(
-  { index, group, baseBelow }: Marks,
+  { index, group, baseBelow }: Locations,
   offset: number,
   countMax: number,
 ): AsyncGenerator<Pair> {
   const { base } = index
-  const { from } = groupRange(INDEX_TAG.MARK, group)
-  yield* await base.scan({ from, below: markKey(group, offset + 1), reverse: true, countMax: 1 })
-  const rows = { from: markKey(group, offset + 1), below: markKey(group, baseBelow) }
-  for await (const page of scanPages(base, { ...rows, countMax: Math.ceil(countMax / MARKS_PER_ROW) }))
+  const { from } = groupRange(INDEX_TAG.LOCATION, group)
+  yield* await base.scan({ from, below: locationKey(group, offset + 1), reverse: true, countMax: 1 })
+  const rows = { from: locationKey(group, offset + 1), below: locationKey(group, baseBelow) }
+  for await (const page of scanPages(base, { ...rows, countMax: Math.ceil(countMax / LOCATIONS_PER_ROW) }))
     yield* page
 }
 
-function verified(group: GroupId, { key, value }: Pair): readonly OffsetMark[] {
-  const marks = readMarkRow(key, value)
-  if (marks === undefined) throw new DamagedIndexError(`A row of offsets of group ${group} is damaged.`)
-  return marks
+function verified(group: GroupId, { key, value }: Pair): readonly BatchLocation[] {
+  const locations = readLocationRow(key, value)
+  if (locations === undefined) throw new DamagedIndexError(`A row of offsets of group ${group} is damaged.`)
+  return locations
 }

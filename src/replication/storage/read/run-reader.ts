@@ -2,7 +2,7 @@ import { emptyThrough, firstSlotOf, type GroupLog } from '../index/group-log.ts'
 import { groupNumberOf, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { runAtOrBelow } from '../index/index-resolve.ts'
-import { readRun, runEntry, type Run } from '../index/rows.ts'
+import { readRun, runEntry, type EntryRun } from '../index/rows.ts'
 import type { Slot } from '../../../base/ids.ts'
 import { DamagedEntryError } from '../storage-errors.ts'
 
@@ -10,7 +10,7 @@ const PAGE = 64
 
 /** Slots `first` to `last` of a run, all live when it was looked up. */
 export interface RunSlice {
-  readonly run: Run
+  readonly run: EntryRun
   readonly first: number
   readonly last: number
 }
@@ -35,11 +35,11 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
   const memoryFrom = inMemory[0]?.first ?? Infinity
   const found: Found = { slices: [], slot: from, to, bytesLeft: range.bytesMax, isFull: false }
   let run = from < memoryFrom ? await runAtOrBelow(index.base, log.group, from) : undefined
-  let rest: Run[] = []
+  let rest: EntryRun[] = []
   while (!found.isFull && found.slot <= to && found.slot < memoryFrom) {
     if (rest.length === 0)
       rest = await nextRuns(index, log, (run?.first ?? 0) + 1, Math.min(memoryFrom, to + 1))
-    const next: Run | undefined = rest.shift()
+    const next: EntryRun | undefined = rest.shift()
     takeSlice(log, found, run, Math.min(memoryFrom, next?.first ?? Infinity) - 1)
     run = next
   }
@@ -102,7 +102,7 @@ interface Found {
 }
 
 /** Adds the run's slots up to `end`, after which a newer run begins. */
-function takeSlice(log: GroupLog, found: Found, run: Run | undefined, end: number): void {
+function takeSlice(log: GroupLog, found: Found, run: EntryRun | undefined, end: number): void {
   const first = found.slot
   if (run === undefined || run.first > first || run.last < first) {
     throw new DamagedEntryError(log.group, first as Slot, 'it is missing from the index', true)
@@ -122,7 +122,7 @@ function takeSlice(log: GroupLog, found: Found, run: Run | undefined, end: numbe
 }
 
 /** The runs of the in-memory layers, ascending, without those that the newer layer truncated. */
-function memoryRuns(index: LogIndex, log: GroupLog): readonly Run[] {
+function memoryRuns(index: LogIndex, log: GroupLog): readonly EntryRun[] {
   const older = index.flushing?.groups.get(log.group)
   const newer = index.pending.groups.get(log.group)
   if (older === undefined) return newer === undefined ? [] : [...newer.runs]
@@ -130,7 +130,7 @@ function memoryRuns(index: LogIndex, log: GroupLog): readonly Run[] {
   return [...older.runs.filter((run) => run.first < newer.cutFrom), ...newer.runs]
 }
 
-async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: number): Promise<Run[]> {
+async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: number): Promise<EntryRun[]> {
   if (from >= below) return []
   const top = Math.min(below, log.lastSlot + 1)
   const pairs = await index.base.scan({

@@ -8,11 +8,11 @@ import type { LogIndex } from '../index/log-index.ts'
 import { decodeRecord } from '../journal/journal-record.ts'
 import type { KeyValue } from '../key-value.ts'
 import { recordKey } from '../keys.ts'
-import type { DamageReport, OffsetMark } from '../log-store.ts'
+import type { DamageReport, BatchLocation } from '../log-store.ts'
 import type { StoreOptions } from '../options.ts'
 import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-errors.ts'
 import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
-import { findTime, readMarks } from './location-reader.ts'
+import { findTime, readLocations } from './location-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
 import { slotAfter, type SlotRange } from './run-reader.ts'
 
@@ -134,27 +134,27 @@ export abstract class StoreReader {
     return state === undefined || ![state.logStart, ...state.checkpoints].some(({ slot }) => slot === id.slot)
   }
 
-  async findOffset(group: GroupId, offset: number): Promise<OffsetMark | undefined> {
-    return (await this.readMarks(group, offset, 1))[0]
+  async findOffset(group: GroupId, offset: number): Promise<BatchLocation | undefined> {
+    return (await this.readLocations(group, offset, 1))[0]
   }
 
   async findTime(
     group: GroupId,
     timeMs: number,
-    timeOf?: (mark: OffsetMark) => number,
-  ): Promise<OffsetMark | undefined> {
+    timeOf?: (location: BatchLocation) => number,
+  ): Promise<BatchLocation | undefined> {
     return await this.#read(group, undefined, (log) => findTime(this.index, log, timeMs, timeOf))
   }
 
-  async findBytes(group: GroupId, bytes: number): Promise<OffsetMark | undefined> {
+  async findBytes(group: GroupId, bytes: number): Promise<BatchLocation | undefined> {
     return await this.#read(group, undefined, async (log) => {
       // Slots rise with offsets, as times do, so the same search finds them.
-      return findTime(this.index, log, await slotAfter(this.index, log, bytes), (mark) => mark.slot)
+      return findTime(this.index, log, await slotAfter(this.index, log, bytes), (location) => location.slot)
     })
   }
 
-  async readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]> {
-    return await this.#read(group, [], (log) => readMarks(this.index, log, offset, countMax))
+  async readLocations(group: GroupId, offset: number, countMax: number): Promise<readonly BatchLocation[]> {
+    return await this.#read(group, [], (log) => readLocations(this.index, log, offset, countMax))
   }
 
   /** Whether the journal still holds the newest state record, as the index says it does. */

@@ -24,7 +24,7 @@ export interface Recovered {
   readonly deleted: ReadonlyMap<GroupId, DeletedRow>
 }
 
-export interface RecoveryOptions {
+export interface StoreRecoveryOptions {
   readonly unappliedBytesMax: number
   /** Must replace the damaged index with an empty one. */
   setIndexAside(reason: string): Promise<void>
@@ -37,7 +37,7 @@ export interface RecoveryOptions {
 export async function recoverStore(
   journal: KeyValue,
   index: LogIndex,
-  { unappliedBytesMax, setIndexAside }: RecoveryOptions,
+  { unappliedBytesMax, setIndexAside }: StoreRecoveryOptions,
 ): Promise<Recovered> {
   try {
     return await recoverOnce(journal, index, unappliedBytesMax)
@@ -172,7 +172,7 @@ async function checkUnknownTags(index: KeyValue): Promise<void> {
   for (const [first, below] of [
     [0, INDEX_TAG.BATCH],
     [INDEX_TAG.RUN + 1, INDEX_TAG.MACHINE],
-    [INDEX_TAG.MARK + 1, 0xff],
+    [INDEX_TAG.LOCATION + 1, 0xff],
   ] as const) {
     const strays = await index.scan({ ...tagRange(first, below), countMax: 1 })
     if (strays.length > 0) throw new DamagedIndexError('The index has a row of an unknown kind.')

@@ -3,7 +3,7 @@ import type { GroupId, Slot } from '../../../base/ids.ts'
 import type { GroupLog } from '../index/group-log.ts'
 import type { FoundIndex } from './stored-index.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
-import { appliedKey, groupRange, INDEX_TAG, markKey } from '../keys.ts'
+import { appliedKey, groupRange, INDEX_TAG, locationKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { readCheckpointRows } from '../read/part-reader.ts'
 import type { AppliedRow, DeletedRow } from '../index/rows.ts'
@@ -33,7 +33,7 @@ export async function restoreApplied(
     const isTrusted = row !== undefined && row.number <= found.trusted.number
     if (isTrusted && row.slot >= log.applied.slot) log.applied = appliedOf(row)
     else if (row !== undefined || slot > 1) {
-      await dropMarks(index, log)
+      await dropLocations(index, log)
       await startFromCheckpoint(journal, index, log, state.logStart)
     }
     if (index.pending.bytes > REPLAY_FLUSH_BYTES) await index.flushUntrusted()
@@ -52,10 +52,10 @@ function appliedOf({ slot, nextOffset, lastAppendedAtMs, logBytes }: AppliedRow)
   return { slot, nextOffset, lastAppendedAtMs, logBytes }
 }
 
-/** Replaying the log may split marks into rows at different offsets, so old rows must not remain among the new ones. */
-async function dropMarks(index: LogIndex, { group, applied }: GroupLog): Promise<void> {
-  const { below } = groupRange(INDEX_TAG.MARK, group)
-  const range = { from: markKey(group, applied.nextOffset), below, countMax: PAGE_COUNT }
+/** Replaying the log may split locations into rows at different offsets, so old rows must not remain among the new ones. */
+async function dropLocations(index: LogIndex, { group, applied }: GroupLog): Promise<void> {
+  const { below } = groupRange(INDEX_TAG.LOCATION, group)
+  const range = { from: locationKey(group, applied.nextOffset), below, countMax: PAGE_COUNT }
   for await (const page of scanPages(index.base, range))
     index.pending.addOperations(page.map(({ key }) => ({ type: 'del', key })))
 }
@@ -71,7 +71,7 @@ async function startFromCheckpoint(
   const rows = await readCheckpointRows(journal, index, log, checkpoint)
   const { slot, nextOffset, lastAppendedAtMs, logBytes } = log.applied
   const applied = { slot: slot as Slot, nextOffset, lastAppendedAtMs, logBytes }
-  index.recordApplied({ group: log.group, ...applied, marks: [], rows, isReset: true })
+  index.recordApplied({ group: log.group, ...applied, locations: [], rows, isReset: true })
 }
 
 async function forgetApplied(index: LogIndex, group: GroupId): Promise<void> {

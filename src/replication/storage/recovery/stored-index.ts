@@ -5,7 +5,7 @@ import {
   batchKey,
   GROUP_KEY_BYTES,
   groupNumberOf,
-  groupOf,
+  groupInKey,
   INDEX_TAG,
   numberOf,
   repairedKey,
@@ -25,7 +25,7 @@ import {
   type BatchRow,
   type DeletedRow,
   type Head,
-  type Run,
+  type EntryRun,
 } from '../index/rows.ts'
 
 const PAGE_COUNT = 4_096
@@ -46,7 +46,7 @@ export interface FoundIndex {
   readonly applied: ReadonlyMap<GroupId, AppliedRow>
   readonly deleted: ReadonlyMap<GroupId, DeletedRow>
   /** Repaired entries by group and slot. */
-  readonly repaired: ReadonlyMap<GroupId, Map<number, Run>>
+  readonly repaired: ReadonlyMap<GroupId, Map<number, EntryRun>>
 }
 
 interface Collected {
@@ -56,7 +56,7 @@ interface Collected {
   readonly heads: Map<GroupId, Head>
   readonly applied: Map<GroupId, AppliedRow>
   readonly deleted: Map<GroupId, DeletedRow>
-  readonly repaired: Map<GroupId, Map<number, Run>>
+  readonly repaired: Map<GroupId, Map<number, EntryRun>>
   isDamaged: boolean
 }
 
@@ -133,7 +133,7 @@ function collectRepair(collected: Collected, key: Uint8Array, value: Uint8Array)
     collected.isDamaged = true
     return
   }
-  const group = groupOf(key) as GroupId
+  const group = groupInKey(key) as GroupId
   const { first: slot } = run
   const runs = collected.repaired.get(group)
   if (runs === undefined) collected.repaired.set(group, new Map([[slot, run]]))
@@ -152,7 +152,7 @@ function collectRow(collected: Collected, key: Uint8Array, value: Uint8Array): v
     return
   }
   if (key.length !== GROUP_KEY_BYTES) return void (collected.isDamaged = true)
-  const group = groupOf(key) as GroupId
+  const group = groupInKey(key) as GroupId
   const isKept =
     tagOf(key) === INDEX_TAG.APPLIED
       ? keep(collected.applied, group, readApplied(key, value))

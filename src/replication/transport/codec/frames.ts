@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, MalformedBytesError } from '../../../base/codec/bytes.ts'
-import { bounded, branded, listOf, oneOf, struct, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import { ranged, branded, listOf, oneOf, struct, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import type { Message, MessageKind } from '../../../consensus/paxos/messages.ts'
 import { DIGEST_POSITIONS_MAX, type AppliedPosition, type Digest } from '../../digest.ts'
 import { SLOT } from '../../paxos-codec.ts'
@@ -13,7 +13,7 @@ import { CANCEL, FAILURE, REQUEST, RESPONSE } from './request-codec.ts'
 const DIGEST = struct<Digest>({
   kind: oneOf(['probe', 'reply', 'ack']),
   positions: listOf(
-    bounded(u8, 0, DIGEST_POSITIONS_MAX),
+    ranged(u8, 0, DIGEST_POSITIONS_MAX),
     struct<AppliedPosition>({ group: branded<GroupId>(u32), slot: SLOT, chain: u32, nextOffset: u64 }),
   ),
 })

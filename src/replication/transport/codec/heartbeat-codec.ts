@@ -1,5 +1,5 @@
 import {
-  bounded,
+  ranged,
   checked,
   listOf,
   mapped,
@@ -29,14 +29,14 @@ const PACKED = struct({
   sequence: u64,
   acknowledged: u64,
   wallMs: u64,
-  heard: listOf(u16, bounded<BrokerId>(u16, 1, 0xffff)),
+  heard: listOf(u16, ranged<BrokerId>(u16, 1, 0xffff)),
   flags: u8,
   store: struct<Omit<StoreReport, 'isFenced'>>({
     storeId,
-    starts: listOf(bounded(u8, 1, 0xff), struct<StoreStart>({ bootId: shortText, recovered: u64 })),
+    starts: listOf(ranged(u8, 1, 0xff), struct<StoreStart>({ bootId: shortText, recovered: u64 })),
     durableLsn: u64,
     view: struct({ bootId: shortText, lost: u64 }),
-    seen: listOf(u8, struct<SeenStore>({ storeId, bootId: shortText, walSeq: u64 })),
+    seen: listOf(u8, struct<SeenStore>({ storeId, bootId: shortText, lsn: u64 })),
   }),
 })
 

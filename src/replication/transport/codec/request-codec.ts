@@ -71,17 +71,17 @@ export function errorToJson(error: SynodError): ErrorJson {
 
 /** Returns undefined if the value is not an error. An unknown code becomes 'internal'. */
 export function errorFromJson(json: unknown): SynodError | undefined {
-  if (!isObject(json) || typeof json['code'] !== 'string' || typeof json['detail'] !== 'string')
+  if (!isJsonObject(json) || typeof json['code'] !== 'string' || typeof json['detail'] !== 'string')
     return undefined
   const { code, detail, hint, facts, retryAfterMs } = json
   return new SynodError(isErrorCode(code) ? code : 'internal', detail, {
     hint: typeof hint === 'string' ? hint : undefined,
-    facts: isObject(facts) ? facts : {},
+    facts: isJsonObject(facts) ? facts : {},
     retryAfterMs: typeof retryAfterMs === 'number' ? retryAfterMs : undefined,
   })
 }
 
-export function isObject(value: unknown): value is Record<string, unknown> {
+export function isJsonObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 

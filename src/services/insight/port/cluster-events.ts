@@ -2,7 +2,7 @@ import type { BrokerId } from '../../../base/ids.ts'
 import type { Operation } from '../../metadata/port/operation.ts'
 import type { BrokerStatus } from '../../../base/status.ts'
 import type { FeedOptions } from './feed.ts'
-import type { Leadership } from '../../../consensus/trace/leadership.ts'
+import type { TermStart } from '../../../consensus/trace/leadership.ts'
 
 /** `process-ended`: its port refuses connections. `silent`: it may also be paused or cut off. */
 export type BrokerCause = 'started' | 'process-ended' | 'silent'
@@ -22,8 +22,8 @@ export interface BrokerChange {
 /** Something that has happened in the cluster. Brokers exchange these as JSON. */
 export type ClusterChange = { readonly timeMs: number } & (
   | BrokerChange
-  | ({ readonly type: 'leader'; readonly leadership: Leadership } & PartitionName)
-  | { readonly type: 'controller'; readonly leadership: Leadership }
+  | ({ readonly type: 'leader'; readonly leadership: TermStart } & PartitionName)
+  | { readonly type: 'controller'; readonly leadership: TermStart }
   | ({ readonly type: 'replica'; readonly broker: BrokerId; readonly isLagging: boolean } & PartitionName)
   | {
       readonly type: 'topic'

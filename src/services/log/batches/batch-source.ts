@@ -3,7 +3,7 @@ import { slot, type GroupId } from '../../../base/ids.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import { formatBallot } from '../../../consensus/paxos/ballot.ts'
 import type { Entry } from '../../../consensus/paxos/state.ts'
-import type { LogStore, OffsetMark } from '../../../replication/storage/log-store.ts'
+import type { LogStore, BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { ReadBounds } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/record-batch.ts'
@@ -23,8 +23,8 @@ export type LoadPace = (byteCount: number) => Promise<void> | undefined
 const TAIL_PART = 1 / 4
 /** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
 export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
-/** The limit of offset marks that one load reads from the index. */
-const MARKS_COUNT_MAX = 512
+/** The limit of batch locations that one load reads from the index. */
+const LOCATIONS_COUNT_MAX = 512
 
 type Batches = readonly CommittedBatch[]
 
@@ -37,7 +37,7 @@ interface BatchOwner {
 }
 
 interface SourceOptions {
-  readonly store: Pick<LogStore, 'indexedOffset' | 'readMarks' | 'readEntries'>
+  readonly store: Pick<LogStore, 'indexedOffset' | 'readLocations' | 'readEntries'>
   readonly bytesMax: number
   readonly nowMs: () => number
   readonly pace?: LoadPace | undefined
@@ -162,25 +162,25 @@ export class ReplicaBatches {
     )
   }
 
-  /** At least one mark, from the one that holds a committed offset. */
-  async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+  /** At least one location, from the one that holds a committed offset. */
+  async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const { store } = this.#shared
     const { group } = this.#owner
     const isIndexed = offset < store.indexedOffset(group)
-    const marks = isIndexed
-      ? await store.readMarks(group, offset, countMax)
-      : this.#tailMarks(offset).slice(0, countMax)
-    return this.#required(marks, offset)
+    const locations = isIndexed
+      ? await store.readLocations(group, offset, countMax)
+      : this.#tailLocations(offset).slice(0, countMax)
+    return this.#required(locations, offset)
   }
 
-  /** The marks that a search in the index would miss. */
-  unindexedMarks(): readonly OffsetMark[] {
-    return this.#tailMarks(
+  /** The locations that a search in the index would miss. */
+  unindexedLocations(): readonly BatchLocation[] {
+    return this.#tailLocations(
       Math.max(this.#owner.logStart, this.#shared.store.indexedOffset(this.#owner.group)),
     )
   }
 
-  #tailMarks(offset: number): readonly OffsetMark[] {
+  #tailLocations(offset: number): readonly BatchLocation[] {
     const batches = this.#tail.from(offset, Infinity, Infinity) ?? []
     return batches.map(({ slot: at, baseOffset, recordCount, appendedAtMs }) => ({
       slot: slot(at!),
@@ -217,13 +217,13 @@ export class ReplicaBatches {
   /** May exceed the limits a little. */
   async #load(offset: number, { recordsMax, bytesMax }: ReadLimits): Promise<Batches> {
     this.#owner.checkReadable(offset)
-    const marks = await this.marks(offset, Math.min(MARKS_COUNT_MAX, recordsMax))
-    const [first, last] = [marks[0]!.slot, marks.at(-1)!.slot]
+    const locations = await this.locations(offset, Math.min(LOCATIONS_COUNT_MAX, recordsMax))
+    const [first, last] = [locations[0]!.slot, locations.at(-1)!.slot]
     const entries = await this.#shared.store.readEntries(this.#owner.group, first, last, bytesMax)
-    const offsets = new Map(marks.map((mark) => [mark.slot, mark.baseOffset]))
+    const offsets = new Map(locations.map((location) => [location.slot, location.baseOffset]))
     const batches: CommittedBatch[] = []
     for (const entry of entries) {
-      // A slot without a mark added no records.
+      // A slot without a location added no records.
       const baseOffset = offsets.get(entry.slot)
       if (baseOffset !== undefined)
         batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))

@@ -1,4 +1,4 @@
-import { bounded, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import { StateTable } from './state-table.ts'
 
 /** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
@@ -143,7 +143,7 @@ const PRODUCER_STATE = mapped(
   struct<Omit<ProducerState, 'lastSeq'>>({
     epoch: u64,
     lastSlot: u64,
-    batches: listOf(bounded(u8, 1, REMEMBERED_BATCHES_MAX), REMEMBERED_BATCH),
+    batches: listOf(ranged(u8, 1, REMEMBERED_BATCHES_MAX), REMEMBERED_BATCH),
     storedSeq: trailing(u64),
   }),
   (state: ProducerState) => state,

@@ -3,7 +3,7 @@ import { NO_SLOT, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { decodeTrim } from '../../../consensus/paxos/trim/trim-body.ts'
-import type { OffsetMark, Row } from '../../../replication/storage/log-store.ts'
+import type { BatchLocation, Row } from '../../../replication/storage/log-store.ts'
 import {
   batchOf,
   decideAppend,
@@ -18,7 +18,7 @@ import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =
-  | ({ readonly kind: 'appended' } & OffsetMark)
+  | ({ readonly kind: 'appended' } & BatchLocation)
   | Exclude<DuplicateVerdict, { readonly kind: 'append' }>
   | { readonly kind: 'control' }
 
@@ -40,7 +40,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   #lastAppendedAtMs = 0
   #shownFrom = 0
   #isShownFromChanged = false
-  #mark: OffsetMark | undefined
+  #location: BatchLocation | undefined
   #hasChanges = false
 
   /** The window must be the same on every replica and for the whole life of the group. */
@@ -63,8 +63,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   }
 
   /** The offsets of the last applied entry, or undefined if it added no records. */
-  get mark(): OffsetMark | undefined {
-    return this.#mark
+  get location(): BatchLocation | undefined {
+    return this.#location
   }
 
   /** Records below this offset are trimmed. Readers do not see them, even if they are still on disk. */
@@ -91,7 +91,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   apply(entry: Entry): AppliedBatch {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
     this.#appliedSlot = entry.slot
-    this.#mark = undefined
+    this.#location = undefined
     if (entry.kind === ENTRY_KIND.DATA) return this.#applyBatch(entry)
     if (entry.kind === ENTRY_KIND.TRIM) this.#hide(entry)
     return CONTROL
@@ -118,13 +118,13 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     const { recordCount } = batch
     this.#remember(batch, { slot, baseOffset, appendedAtMs })
     this.#nextOffset = baseOffset + recordCount
-    this.#mark = { slot, baseOffset, recordCount, appendedAtMs }
+    this.#location = { slot, baseOffset, recordCount, appendedAtMs }
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
   }
 
   #remember(
     { idempotency, recordCount, checksum }: OfferedBatch,
-    position: Omit<OffsetMark, 'recordCount'>,
+    position: Omit<BatchLocation, 'recordCount'>,
   ): void {
     if (idempotency === undefined) return
     this.#hasChanges = true
@@ -194,7 +194,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset
     this.#lastAppendedAtMs = applied.lastAppendedAtMs
-    this.#mark = undefined
+    this.#location = undefined
     this.#hasChanges = false
   }
 }

@@ -6,7 +6,7 @@ import type { TopicConfig } from '../../../base/topic-settings.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
-import type { OffsetMark } from '../../../replication/storage/log-store.ts'
+import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
@@ -191,23 +191,24 @@ export class Partition implements HostedGroup {
   async offsetAt(timeMs: number): Promise<number> {
     const { host, time } = this.#shared
     const nowMs = time.nowMs()
-    const timeOf = (mark: OffsetMark) => this.#timeOf(mark, nowMs)
+    const timeOf = (location: BatchLocation) => this.#timeOf(location, nowMs)
     const end = this.highWatermark
     // This comes first, because the cache may evict these batches during the search.
-    const newest = this.#batches.unindexedMarks().find((each) => timeOf(each) >= timeMs)
-    const mark = (await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))) ?? newest
-    return Math.max(this.logStart, Math.min(mark?.baseOffset ?? end, this.highWatermark))
+    const newest = this.#batches.unindexedLocations().find((each) => timeOf(each) >= timeMs)
+    const location =
+      (await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))) ?? newest
+    return Math.max(this.logStart, Math.min(location?.baseOffset ?? end, this.highWatermark))
   }
 
   /** The batches from the one that holds a committed offset, with times that never fall. */
-  async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+  async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     this.checkReadable(offset)
-    const marks = await this.#batches.marks(offset, countMax)
+    const locations = await this.#batches.locations(offset, countMax)
     const nowMs = this.#shared.time.nowMs()
-    return marks.map((mark) => ({ ...mark, appendedAtMs: this.#timeOf(mark, nowMs) }))
+    return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
   }
 
-  #timeOf({ baseOffset, appendedAtMs }: OffsetMark, nowMs: number): number {
+  #timeOf({ baseOffset, appendedAtMs }: BatchLocation, nowMs: number): number {
     return this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
   }
 

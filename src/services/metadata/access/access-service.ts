@@ -12,7 +12,7 @@ import { checkSource } from '../../access/jwt/check-source.ts'
 import { JwtVerifier } from '../../access/jwt/verifier.ts'
 import type { Pool } from '../../../base/pools/pool.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
-import { json, type Call } from '../../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import type { CommandRequest } from '../machine/commands.ts'
@@ -72,15 +72,15 @@ export class AccessService implements Access {
     })
     this.#lastUsed = calls.define({
       name: 'keyLastUsed',
-      request: json(z.string()),
-      reply: json(z.number()),
+      request: jsonCodec(z.string()),
+      reply: jsonCodec(z.number()),
       effect: () => 'read-only',
       run: (id) => this.use.lastUsedAtMs(id) ?? 0,
     })
     this.#applied = calls.define({
       name: 'applied',
-      request: json(z.int().min(0)),
-      reply: json<undefined>(),
+      request: jsonCodec(z.int().min(0)),
+      reply: jsonCodec<undefined>(),
       effect: () => 'read-only',
       run: async (slot, { timeoutMs }) => {
         await group.reached(slot, timeoutMs)

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Caller } from '../../access/authenticator.ts'
 import type { Identity, Principal } from '../../access/principal.ts'
 import { badTicket, locateTicket, TicketStore, type TicketContent } from '../../access/tickets.ts'
-import { json, type Call } from '../../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import { CONTROLLER_GROUP } from '../../../base/ids.ts'
@@ -25,8 +25,8 @@ export class TicketService {
     this.store = new TicketStore(options.calls.self, () => options.clock.nowMs())
     this.#redeem = options.calls.define({
       name: 'redeemTicket',
-      request: json(z.string()),
-      reply: json<TicketContent | undefined>(),
+      request: jsonCodec(z.string()),
+      reply: jsonCodec<TicketContent | undefined>(),
       effect: () => 'not-idempotent',
       run: (digest) => this.store.take(digest),
     })

@@ -5,7 +5,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Clock, Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { FeatureLevel } from '../../../base/feature-level.ts'
-import { NO_SLOT, type BrokerId, type Replica } from '../../../base/ids.ts'
+import { NO_SLOT, type BrokerId, type ReplicaId } from '../../../base/ids.ts'
 import { changesAccess, encodeProposal, type MetadataCommand } from './commands.ts'
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
@@ -47,7 +47,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
     return this.voterReplicas.map((voter) => voter.broker)
   }
 
-  get voterReplicas(): readonly Replica[] {
+  get voterReplicas(): readonly ReplicaId[] {
     return this.replica.paxos.configuration.voters
   }
 
@@ -67,7 +67,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   }
 
   /** Replaces the voters, which only the controller can do. */
-  async reconfigure(voters: readonly Replica[]): Promise<void> {
+  async reconfigure(voters: readonly ReplicaId[]): Promise<void> {
     await this.replica.reconfigure(voters, METADATA_TIMEOUT_MS)
   }
 

@@ -1,5 +1,5 @@
 import { Ticker } from '../../../base/time/ticker.ts'
-import type { BrokerId, Replica as ReplicaId } from '../../../base/ids.ts'
+import type { BrokerId, ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Operation } from '../port/operation.ts'
 import {

@@ -1,4 +1,4 @@
-import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../../base/ids.ts'
+import { storeId, type BrokerId, type GroupId, type ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { majority } from '../../../base/majority.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'

@@ -1,4 +1,4 @@
-import { storeId, type Replica as ReplicaId } from '../../../base/ids.ts'
+import { storeId, type ReplicaId } from '../../../base/ids.ts'
 import { endOperation, PartitionPoller, startAutomatic, type ReconcilerHost } from './reconciler-host.ts'
 import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
 import { isReplacement, onOtherStores, type ReplaceOperation } from '../machine/store-replacement.ts'

@@ -1,5 +1,5 @@
 import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
-import { json, type Call } from '../../../replication/routing/call.ts'
+import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
@@ -22,8 +22,8 @@ export class LeadershipReports {
     this.#startedMs = node.clock.nowMs()
     this.#call = node.router.calls.define({
       name: 'leaderships',
-      request: json(),
-      reply: json(),
+      request: jsonCodec(),
+      reply: jsonCodec(),
       effect: () => 'read-only',
       run: () => this.#report(),
     })

@@ -1,4 +1,4 @@
-import type { BrokerId, Replica, StoreId } from '../../../base/ids.ts'
+import type { BrokerId, ReplicaId, StoreId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { replicationFactorOf, type PartitionPlacement } from '../../../base/topic.ts'
 
@@ -76,7 +76,7 @@ export function recordConfiguration(
   placement: PartitionPlacement,
   number: number,
   voters: readonly BrokerId[],
-  withStores?: readonly Replica[],
+  withStores?: readonly ReplicaId[],
 ): PartitionPlacement {
   invariant(number > placement.configuration, 'Recorded configuration numbers increase.')
   const { change, learners } = placement

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { GROUP_ID_MAX, groupId, type GroupId } from '../../../../src/base/ids.ts'
 import {
   PERMANENT,
-  groupOf,
+  groupOfIncarnation,
   GroupIncarnations,
   INCARNATIONS_MAX,
 } from '../../../../src/replication/storage/gc/group-incarnations.ts'
@@ -22,7 +22,7 @@ test('each incarnation has its own number, starting with the group id', () => {
     assert.equal(incarnations.minConfigurationOf(GROUP), 0)
   }
   assert.equal(numbers.size, 1_001)
-  for (const number of numbers) assert.equal(groupOf(number), GROUP)
+  for (const number of numbers) assert.equal(groupOfIncarnation(number), GROUP)
   const last = (GROUP + INCARNATIONS_MAX * (GROUP_ID_MAX + 1)) as GroupId
   assert.ok(last < 2 ** 48, 'Journal and index have 48 bits for it.')
   incarnations.found(last)

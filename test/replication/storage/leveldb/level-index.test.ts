@@ -2,10 +2,8 @@ import assert from 'node:assert/strict'
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import {
-  openLevelStore,
-  type LevelLogStore,
-} from '../../../../src/replication/storage/leveldb/level-log-store.ts'
+import { openLevelStore } from '../../../../src/replication/storage/leveldb/level-log-store.ts'
+import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
@@ -13,7 +11,7 @@ const APPLIED = 27
 const BODIES = Array.from({ length: 30 }, (_, at) => `body ${at + 1}`)
 
 interface Opened {
-  readonly store: LevelLogStore
+  readonly store: JournaledStore
   readonly warnings: readonly string[]
 }
 
@@ -58,7 +56,7 @@ async function serve(folder: string): Promise<readonly string[]> {
     const at = found?.applied.slot ?? -1
     assert.ok(at === APPLIED || at === 0, `applied ${at}`)
     assert.equal(found?.tail.length, BODIES.length - at)
-    assert.equal((await store.readMarks(GROUP, 0, 99)).length, at)
+    assert.equal((await store.readLocations(GROUP, 0, 99)).length, at)
     const rows = (await store.recoverRows(GROUP)).map(({ value }) => String(value))
     assert.deepEqual(rows, at === 0 ? [] : [String(APPLIED)])
   } finally {

@@ -11,7 +11,12 @@ import {
   runKey,
 } from '../../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../../src/replication/storage/log-store.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../support/memory-log-store.ts'
+import {
+  MemoryNotes,
+  memoryDisk,
+  openMemoryStore,
+  type MemoryDisk,
+} from '../../../support/memory-log-store.ts'
 import { MemoryKeyValue } from '../../../support/memory-key-value.ts'
 import type { StoreTuning } from '../../../../src/replication/storage/options.ts'
 import { encodeFloor, readFloor } from '../../../../src/replication/storage/index/rows.ts'
@@ -45,6 +50,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
     journal: await journal.crash(() => false, 0),
     index: await index.crash((at) => lost.includes(at), Infinity),
     identity: disk.identity,
+    notes: new MemoryNotes(),
   })
   return { ...(await startStore(files, tuning)), journal, index, crash }
 }
@@ -446,7 +452,7 @@ test('frees the rows and journal keys of a deleted group and never finds it agai
     await flush()
   }
   const disk = await crash()
-  for (const tag of [INDEX_TAG.RUN, INDEX_TAG.MARK, INDEX_TAG.MACHINE]) {
+  for (const tag of [INDEX_TAG.RUN, INDEX_TAG.LOCATION, INDEX_TAG.MACHINE]) {
     assert.deepEqual(await rowsWithTag(disk.index, tag), [])
   }
   assert.equal(await disk.journal.get(recordKey(2)), undefined)

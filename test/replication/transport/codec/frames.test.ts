@@ -122,7 +122,7 @@ test('the bytes of the frames do not change', () => {
     const values = Object.entries(fields).map(([name, layout]) => [name, sampleField(name, layout)])
     return { kind, ...Object.fromEntries(values) } as Message
   })
-  const seen = [{ storeId: storeId('b'.repeat(32)), bootId: 'seen', walSeq: 5 }]
+  const seen = [{ storeId: storeId('b'.repeat(32)), bootId: 'seen', lsn: 5 }]
   const store = sampleReport({ durableLsn: 3, isFenced: true, view: { bootId: 'view', lost: 4 }, seen })
   const body = Buffer.from('body')
   const frames = [

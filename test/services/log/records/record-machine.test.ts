@@ -40,9 +40,9 @@ test('offsets are dense from 0; control entries add none', () => {
     recordCount: 2,
     appendedAtMs: 5,
   })
-  assert.deepEqual(machine.mark, { slot: 1, baseOffset: 0, recordCount: 2, appendedAtMs: 5 })
+  assert.deepEqual(machine.location, { slot: 1, baseOffset: 0, recordCount: 2, appendedAtMs: 5 })
   assert.deepEqual(noop(), { kind: 'control' })
-  assert.equal(machine.mark, undefined)
+  assert.equal(machine.location, undefined)
   assert.deepEqual(data({ values: ['c'], atMs: 6 }), {
     kind: 'appended',
     slot: 3,
@@ -68,7 +68,7 @@ test('a retry after a timeout is stored once and gets the original offset', () =
   data({ values: ['a', 'b'], atMs: 7, idempotency: producer('p', 3, 0) })
   const retry = data({ values: ['a', 'b'], atMs: 9, idempotency: producer('p', 3, 0) })
   assert.deepEqual(retry, { kind: 'duplicate', baseOffset: 1, recordCount: 2, appendedAtMs: 1_000 })
-  assert.equal(machine.mark, undefined)
+  assert.equal(machine.location, undefined)
   assert.equal(machine.nextOffset, 3)
 })
 
@@ -127,11 +127,11 @@ test('a body that cannot be read is a control entry and changes nothing', () => 
   assert.deepEqual(machine.takeRows(), [])
 })
 
-test('marks are in order of time even if a leader set an earlier one', () => {
+test('locations are in order of time even if a leader set an earlier one', () => {
   const { machine, data } = open()
   data({ atMs: 2_000 })
   assert.equal((data({ atMs: 1_000 }) as { appendedAtMs: number }).appendedAtMs, 2_000)
-  assert.equal(machine.mark?.appendedAtMs, 2_000)
+  assert.equal(machine.location?.appendedAtMs, 2_000)
 })
 
 test('a batch without idempotency leaves no rows', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
-import { brokerId, storeId, type BrokerId, type GroupId, type Replica } from '../../../../src/base/ids.ts'
+import { brokerId, storeId, type BrokerId, type GroupId, type ReplicaId } from '../../../../src/base/ids.ts'
 import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
@@ -16,10 +16,10 @@ import { brokerInfo, commandAt, createTopic, formed } from '../command-arbitrary
 
 interface Group {
   configuration: number
-  voters: readonly Replica[]
+  voters: readonly ReplicaId[]
 }
 
-const replicaOf = (broker: BrokerId): Replica => ({
+const replicaOf = (broker: BrokerId): ReplicaId => ({
   broker,
   store: storeId(String(broker).padStart(32, '0')),
 })
@@ -33,7 +33,7 @@ class FakeCluster {
   readonly full = new Set<number>()
   readonly logged: object[] = []
   readonly failures: unknown[] = []
-  controllerVoters: readonly Replica[] = []
+  controllerVoters: readonly ReplicaId[] = []
   controllers: readonly string[] = ['one']
   hasCaughtUp = true
   highestChanging = 0
@@ -121,7 +121,7 @@ class FakeCluster {
     const alive = voters.filter(({ broker }) => !this.dead.has(broker))
     if (alive.length * 2 <= voters.length) return undefined
     const { placement } = this.metadata.partition(group)!
-    const isLearning = ({ broker, store }: Replica) => this.metadata.presentStore(broker) !== store
+    const isLearning = ({ broker, store }: ReplicaId) => this.metadata.presentStore(broker) !== store
     const inPlace = voters.filter(isLearning).map(({ broker }) => broker)
     const replicas = [...placement.learners, ...inPlace].map((broker) => ({
       broker,
@@ -135,7 +135,7 @@ class FakeCluster {
     return { ...about, configuration, voters, replicas } as unknown as PaxosGroupState
   }
 
-  async reconfigure(group: GroupId, voters: readonly Replica[], after: number): Promise<void> {
+  async reconfigure(group: GroupId, voters: readonly ReplicaId[], after: number): Promise<void> {
     await Promise.resolve()
     const state = this.groups.get(group)!
     if (state.configuration !== after) throw new SynodError('etag-mismatch', 'Another one is in force.')

@@ -5,7 +5,7 @@ import type { Logger } from '../../../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
-import type { BrokerId, Replica } from '../../../../src/base/ids.ts'
+import type { BrokerId, ReplicaId } from '../../../../src/base/ids.ts'
 import { MemorySockets } from '../../../support/memory-sockets.ts'
 import type { Random } from '../../../support/random.ts'
 import { Disk, type DiskUser } from '../../harness/disk.ts'
@@ -59,7 +59,7 @@ export class SimulatedBroker {
   #drawnIds = 0
   #firstHeartbeatMs = 0
 
-  constructor(self: Replica, context: BrokersContext, random: Random) {
+  constructor(self: ReplicaId, context: BrokersContext, random: Random) {
     this.id = self.broker
 
     this.#context = context

@@ -1,5 +1,5 @@
 import { CallTable } from '../../../../src/replication/routing/call-table.ts'
-import { encodeBody, json } from '../../../../src/replication/routing/call.ts'
+import { encodeBody, jsonCodec } from '../../../../src/replication/routing/call.ts'
 import { RELAY } from '../../../../src/replication/routing/relay.ts'
 import { Router } from '../../../../src/replication/routing/router.ts'
 import { Routes } from '../../../../src/replication/routing/routes.ts'
@@ -42,8 +42,9 @@ export const RELAY_MUTANTS: readonly BrokersMutant[] = [
         (serve) =>
           async function (this: CallTable, request, ...rest) {
             const reply = await serve.call(this, request, ...rest)
-            const isLost = request.kind === RELAY && Buffer.from(reply).equals(encodeBody(json(), 'lost'))
-            return isLost ? encodeBody(json(), 'unreachable') : reply
+            const isLost =
+              request.kind === RELAY && Buffer.from(reply).equals(encodeBody(jsonCodec(), 'lost'))
+            return isLost ? encodeBody(jsonCodec(), 'unreachable') : reply
           },
       ),
   },

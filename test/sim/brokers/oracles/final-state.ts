@@ -16,7 +16,7 @@ import { replicasOf, topicsOf, whyNotConverged } from './settled.ts'
 
 /** More than a run writes. */
 const ALL = 1_000_000_000
-const MARKS_MAX = 1_000_000
+const LOCATIONS_MAX = 1_000_000
 
 /** Compares the entries, offsets and state machine rows of all replicas of each group. */
 export async function compareReplicas(context: BrokersContext): Promise<void> {
@@ -87,7 +87,7 @@ async function findDifference(context: BrokersContext): Promise<string | undefin
   return undefined
 }
 
-const PARTS = ['start', 'entries', 'marks', 'rows'] as const
+const PARTS = ['start', 'entries', 'locations', 'rows'] as const
 type Facts = Readonly<Record<(typeof PARTS)[number], string>>
 
 /** Reads a replica's state, starting at a checkpoint that all replicas of the group still cover. */
@@ -97,14 +97,14 @@ async function factsOf(
   { commit, from }: { readonly commit: Slot; readonly from: Checkpoint },
 ): Promise<Omit<Facts, 'start'>> {
   const entries = from.slot > commit ? [] : await store.readEntries(group, from.slot, commit, ALL)
-  const marks = await store.readMarks(group, from.offset, MARKS_MAX)
+  const locations = await store.readLocations(group, from.offset, LOCATIONS_MAX)
   const rows = await store.recoverRows(group)
   return {
     entries: entries
       .map((entry) => ({ ...entry, body: hex(entry.body) }))
       .map((entry) => JSON.stringify(entry))
       .join(' '),
-    marks: JSON.stringify(marks),
+    locations: JSON.stringify(locations),
     rows: rowsText(rows),
   }
 }
@@ -212,7 +212,7 @@ async function readFrom(
       log.read({
         ...place,
         fromOffset,
-        recordsMax: MARKS_MAX,
+        recordsMax: LOCATIONS_MAX,
         bytesMax: ALL,
         waitMs: 0,
         signal: undefined,

@@ -2,7 +2,7 @@ import type { SeenStore } from '../../../../src/consensus/detector/heartbeat.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
-import type { BrokerId, GroupId, Replica, StoreId } from '../../../../src/base/ids.ts'
+import type { BrokerId, GroupId, ReplicaId, StoreId } from '../../../../src/base/ids.ts'
 import type { Random } from '../../../support/random.ts'
 import { Disk } from '../../harness/disk.ts'
 import { Machine, WALL_START_MS } from '../../harness/machine.ts'
@@ -17,7 +17,7 @@ import { BrokerProcess } from './process.ts'
 export class SimulatedBroker {
   readonly id: BrokerId
   /** Names the store that the broker started the run with. */
-  readonly self: Replica
+  readonly self: ReplicaId
   readonly disk: Disk
   readonly machine: Machine
   /** Undefined until the process has started completely. */
@@ -30,7 +30,7 @@ export class SimulatedBroker {
   #hasLeft = false
   #pendingAtCrash: PendingWrites = new Map()
 
-  constructor(self: Replica, context: CoreContext, random: Random) {
+  constructor(self: ReplicaId, context: CoreContext, random: Random) {
     this.id = self.broker
     this.self = self
     this.#context = context
@@ -61,10 +61,7 @@ export class SimulatedBroker {
 
   /** The highest journal position of a peer's store that this broker remembers. */
   highestSeenLsn(store: StoreId): number {
-    return Math.max(
-      0,
-      ...this.seenStores.filter(({ storeId }) => storeId === store).map(({ walSeq }) => walSeq),
-    )
+    return Math.max(0, ...this.seenStores.filter(({ storeId }) => storeId === store).map(({ lsn }) => lsn))
   }
 
   start(): void {

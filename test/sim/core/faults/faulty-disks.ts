@@ -1,4 +1,4 @@
-import type { BrokerId, Replica } from '../../../../src/base/ids.ts'
+import type { BrokerId, ReplicaId } from '../../../../src/base/ids.ts'
 import type { Random } from '../../../support/random.ts'
 import type { Swarm } from '../swarm.ts'
 
@@ -17,7 +17,7 @@ export class FaultyDisks {
     this.lossy = lossy
   }
 
-  isMinorityOf(voters: readonly Replica[]): boolean {
+  isMinorityOf(voters: readonly ReplicaId[]): boolean {
     const faulty = voters.filter(({ broker }) => broker === this.lossy || this.corrupted.has(broker))
     return faulty.length * 2 < voters.length
   }

@@ -8,7 +8,7 @@ import type { Write } from '../../../../src/consensus/paxos/effects.ts'
 import { FIRST_CHAIN } from '../../../../src/consensus/paxos/entry.ts'
 import { configurationOf } from '../../../../src/consensus/paxos/membership/stop-sign.ts'
 import type { Configuration, Entry } from '../../../../src/consensus/paxos/state.ts'
-import type { BrokerId, Replica, StoreId } from '../../../../src/base/ids.ts'
+import type { BrokerId, ReplicaId, StoreId } from '../../../../src/base/ids.ts'
 import type { Judge } from '../../harness/judge.ts'
 import { ShadowLog, type Chosen } from './shadow-log.ts'
 
@@ -54,7 +54,7 @@ export class ProtocolOracle {
     }
   }
 
-  votersOf(configuration: number): readonly Replica[] {
+  votersOf(configuration: number): readonly ReplicaId[] {
     return this.configurations.get(configuration)?.voters ?? []
   }
 
@@ -85,7 +85,7 @@ export class ProtocolOracle {
   }
 
   /** Whether the configuration names this exact store as a voter. */
-  private isGivenVote({ broker, store }: Replica, configuration: number): boolean {
+  private isGivenVote({ broker, store }: ReplicaId, configuration: number): boolean {
     return this.votersOf(configuration).some((voter) => voter.broker === broker && voter.store === store)
   }
 
@@ -270,7 +270,7 @@ export class ProtocolOracle {
   }
 
   /** Records the voter's durable log if it was accepted at the ledger's ballot. */
-  private note(ledger: Ledger, voter: Replica): void {
+  private note(ledger: Ledger, voter: ReplicaId): void {
     const { ballot, held, entries } = ledger
     const fenced = this.fenced.get(voter.broker)
     // A vote remains valid if the disk loses data afterwards, because that store never votes again.
@@ -328,10 +328,10 @@ export class ProtocolOracle {
   }
 }
 
-function voteOf({ broker, store }: Replica): string {
+function voteOf({ broker, store }: ReplicaId): string {
   return `${broker} ${store}`
 }
 
-function describe(voters: readonly Replica[]): string {
+function describe(voters: readonly ReplicaId[]): string {
   return voters.map(({ broker, store }) => (store.startsWith('f') ? `${broker}'` : `${broker}`)).join(' ')
 }
