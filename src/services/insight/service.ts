@@ -21,7 +21,8 @@ interface Uses {
 export function insightService(node: Node<Metadata>, { disk }: { readonly disk: DiskFigures }) {
   return ({ metadataGroup, inspector }: Uses) => {
     const survey = new Survey(node)
-    const perRequest = new Throttle(node.clock)
+    // A stop check must not wait behind other requests, because its view would go stale meanwhile.
+    const stopChecks = new Throttle(node.clock)
     const status = clusterStatus(node, survey)
     const events = new ClusterEvents({ ...node, group: metadataGroup, status, survey })
     const traces = new Traces(node)
@@ -41,11 +42,11 @@ export function insightService(node: Node<Metadata>, { disk }: { readonly disk: 
       watch: events.watch.bind(events),
       async checkStop(broker: BrokerId) {
         const view = await survey.leaders()
-        return perRequest.run(() => judgeStop(broker, view, status.brokers(), node.metadata))
+        return stopChecks.run(() => judgeStop(broker, view, status.brokers(), node.metadata))
       },
     }
     return {
-      ports: { topics, cluster, statistics: clusterStatistics(node, survey, perRequest, disk) },
+      ports: { topics, cluster, statistics: clusterStatistics(node, survey, disk) },
       provides: {},
       ready: () => events.caughtUp(),
       stop: () => events.stop(),

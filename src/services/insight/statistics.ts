@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
-import type { Throttle } from '../../base/time/throttle.ts'
+import { Throttle } from '../../base/time/throttle.ts'
 import { isInternalTopic, type Topic } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
@@ -17,14 +17,9 @@ export interface DiskFigures {
   readonly sizeBytes: number | undefined
 }
 
-/** `throttle` paces the work of each request. */
-export function clusterStatistics(
-  node: Node<Metadata>,
-  survey: Survey,
-  throttle: Throttle,
-  disk: DiskFigures,
-): Statistics {
+export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: DiskFigures): Statistics {
   const { calls } = node.router
+  const throttle = new Throttle(node.clock)
   const rates = new RateReader(node)
   const histograms = new HistogramReader(node)
   const brokerCall = calls.define({

@@ -133,3 +133,18 @@ test('a stop check never uses the view that a status has cached', async (t) => {
   await settled(port.checkStop(brokerId(2)))
   assert.equal(asked.mock.callCount(), 2)
 })
+
+test('a check does not wait behind requests for statistics, during which its view would grow old', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const topic = await cluster.topic()
+  const ports = cluster.ports(1)
+  const requestCount = 100
+  let answeredCount = 0
+  const requests = Array.from({ length: requestCount }, () =>
+    ports.statistics.topics([topic]).then(() => answeredCount++),
+  )
+  await cluster.finish(requests[0]!)
+  const answeredFirst = ports.cluster.checkStop(brokerId(1)).then(() => answeredCount)
+  assert.ok((await cluster.finish(answeredFirst)) < requestCount)
+  await cluster.finish(Promise.all(requests))
+})
