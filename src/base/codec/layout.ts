@@ -164,13 +164,17 @@ export function branded<Value extends number | string>(
   return layout as unknown as Layout<Value>
 }
 
-/** Most values fit into it, so that they need only one buffer of their exact size. */
-const SCRATCH = Buffer.allocUnsafeSlow(4_096)
+const SCRATCH_BYTES = 4_096
+/** Most values fit into this buffer, and then cost one allocation of their exact size. Undefined while it is in use. */
+let idleScratch: Buffer | undefined
 
-/** The value's bytes, after `prefixBytes` bytes that the caller must fill. A layout must not call this while it writes. */
+/** The value's bytes, after `prefixBytes` bytes that the caller must fill. */
 export function toBytes<Value>(layout: Layout<Value>, value: Value, prefixBytes = 0): Buffer {
-  const writer = new ByteWriter(SCRATCH, prefixBytes)
+  const scratch = idleScratch ?? Buffer.allocUnsafeSlow(SCRATCH_BYTES)
+  idleScratch = undefined
+  const writer = new ByteWriter(scratch, prefixBytes)
   layout.write(writer, value)
+  idleScratch = scratch
   return writer.copy()
 }
 

@@ -7,6 +7,7 @@ import {
   fromBytes,
   implied,
   listOf,
+  mapped,
   oneOf,
   remainingBytes,
   repeated,
@@ -52,4 +53,13 @@ test('the bytes of a value of any size are not touched by the next one', () => {
     toBytes(repeated(u8), [...Buffer.alloc(5_000, 2)])
     assert.deepEqual([whole.subarray(4), single.subarray(4)], [value, value])
   }
+})
+
+test('a layout may encode another value while it writes', () => {
+  const nested = mapped(
+    remainingBytes,
+    (value: number) => toBytes(u16, value),
+    (bytes) => fromBytes(u16, bytes),
+  )
+  assert.equal(toBytes(struct({ tag: u8, nested }), { tag: 7, nested: 258 }).toString('hex'), '070102')
 })
