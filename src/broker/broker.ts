@@ -49,7 +49,7 @@ export interface RunningBroker {
   readonly internalPort: number
   /** Undefined without `management.port`. */
   readonly managementPort: number | undefined
-  /** What the API works with. */
+  /** The services, as the API sees them. */
   readonly ports: Ports
   /** Resolves once the broker has registered with the controller. */
   readonly ready: Promise<void>

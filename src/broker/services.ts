@@ -51,7 +51,8 @@ export class ServiceSet {
     const refuse = () => {
       throw starting()
     }
-    // The prototype refuses each port until it exists. The cast lets the compiler check that the services have them all.
+    // Reading a port that does not exist yet reaches the prototype, which throws.
+    // The cast lets the compiler check that the services provide all ports.
     const missing = Object.create(new Proxy({}, { get: refuse })) as AllOf<Started['ports']>
     this.ports = Object.assign(missing, early)
   }

@@ -250,7 +250,7 @@ export class PartitionLog implements Log {
   }
 }
 
-/** Whether this broker may take its replica's log for the partition's. A relay hides new records from a follower. */
+/** Whether the local replica may answer for the leader. A follower that is cut off may miss new records. */
 export function standsInForLeader(local: Partition, router: Router): boolean {
   return local.isCurrent && !router.isCutOff(local.group)
 }

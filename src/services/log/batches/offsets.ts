@@ -1,5 +1,5 @@
 // Finds records by offset. A batch holds consecutive offsets, and begins where the previous one ends. The log and the
-// consumer groups leave that assumption to this file.
+// consumer groups rely on that only through this file.
 import { invariant } from '../../../base/invariant.ts'
 import type { CommittedBatch, StoredRecord } from '../port/record.ts'
 
@@ -7,7 +7,7 @@ import type { CommittedBatch, StoredRecord } from '../port/record.ts'
 export const BATCH_OVERHEAD_BYTES = 256
 
 type Span = Pick<CommittedBatch, 'baseOffset' | 'recordCount'>
-/** In offset order. Only elements before the first one that a function is given may be undefined. */
+/** In offset order. Only the elements before index `first` may be undefined. */
 type Batches = readonly (CommittedBatch | undefined)[]
 
 export function heldBytesOf({ byteLength }: CommittedBatch): number {

@@ -2,7 +2,7 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { batchIndex, endOf, heldBytesOf, takeUpTo } from './offsets.ts'
 
-/** It bounds the search for a page, and the transport's buffers that small pages keep alive. */
+/** Bounds the search for a page, and the number of the transport's buffers that small pages keep alive. */
 export const PAGES_MAX = 256
 /** Pages that were read ahead may fill this part of the cache. The rest is left to pages that are read repeatedly. */
 const AHEAD_PART = 2 / 3
@@ -59,7 +59,7 @@ export class PageCache {
     const page = this.#pageAt(owner, offset)
     if (page === undefined) return undefined
     const taken = takeUpTo(page.batches, batchIndex(page.batches, 0, offset), offset, recordsMax, bytesMax)
-    // The remains of an earlier, smaller read must not cut this one short.
+    // A page that an earlier, smaller read has left behind counts as a miss, or it would cut this read short.
     if (taken.at(-1) === page.batches.at(-1) && this.#finished.has(page)) return undefined
     this.#used(page, taken.at(-1))
     return taken

@@ -30,7 +30,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
 
   constructor(start: GroupStart, metadata: Metadata, checkpointEntries?: number) {
     super(start, metadata, { ...PRIORITY, checkpointEntries })
-    // Each service may listen.
+    // Any number of services may listen.
     this.events.setMaxListeners(0)
     this.#clock = start.host.loop.clock
     const { tail, damaged = [] } = start.recovered

@@ -9,14 +9,14 @@ import { isExplicitMove } from './operation-steps.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../machine/store-replacement.ts'
 
-/** This broker's current view of all brokers, including itself. `Peers` defines both questions. */
+/** This broker's current view of all brokers, including itself. See `Peers`. */
 export interface BrokerConditions {
   isVoting(broker: BrokerId): boolean
   /** A broker whose disk is nearly full receives no new replicas. */
   isFull(broker: BrokerId): boolean
 }
 
-/** What admits requests and places new partitions: a broker counts only while it runs on its registered store. */
+/** The view by which operations are admitted: a broker counts only while it runs on its registered store. */
 export function registeredHealth(peers: Peers): BrokerConditions {
   return { isVoting: peers.isVotingAsRegistered, isFull: peers.isFull }
 }

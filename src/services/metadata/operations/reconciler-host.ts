@@ -44,7 +44,7 @@ export function retryNextRound({ clock, logger }: ReconcilerHost): (error: unkno
     const { code, message: reason } = error
     if (clock.nowMs() - (loggedAtMs.get(code) ?? -Infinity) < LOG_EVERY_MS) return
     loggedAtMs.set(code, clock.nowMs())
-    logger.info({ code, reason }, 'A step of the controller’s work failed. The controller tries it again.')
+    logger.info({ code, reason }, 'A background task of the controller failed, and will be retried.')
   }
 }
 

@@ -155,7 +155,7 @@ export function commonLevel(brokers: readonly BrokerInfo[]): number {
 
 /**
  * A member may change its addresses but not its store, because a new store does not remember the old one's promises.
- * A removed broker may return only with a new store. The broker acts on the facts.
+ * A removed broker may return only with a new store. The `facts` tell the broker which case applies.
  */
 function registrationProblem(broker: BrokerInfo, { members, cluster }: Tables): CommandProblem | undefined {
   const before = members.get(broker.id)

@@ -38,7 +38,7 @@ export const FIELD = {
   issuerVersion: z.string().max(64),
 }
 
-/** The `atLevel` of a command with `keepsFactor`. */
+/** An `atLevel` that omits `keepsFactor` while some brokers cannot read it. */
 export function keepsFactorAt(_command: unknown, level: number): { readonly keepsFactor?: undefined } {
   return level < REPLICATION_FACTOR_LEVEL ? { keepsFactor: undefined } : {}
 }

@@ -24,7 +24,7 @@ const startOperation = defineCommand({
   level: 1,
   effect: 'idempotent',
   needs: 'operate',
-  // Logs and other brokers know the operation's specification as `wish`.
+  // `wish` is the operation's specification. Logs and other brokers depend on that name.
   fields: { requestId: FIELD.requestId, startedAtMs: FIELD.whole, wish: OPERATION_SPEC },
   prepare(request: { readonly requestId: string; readonly wish: OperationSpec }, controller) {
     controller.admit(request.wish)

@@ -45,7 +45,7 @@ interface TopicRequest {
   readonly name: string
   readonly requestId: string
   readonly config: Partial<TopicConfig>
-  /** The total number. Null, here and in the other fields of a request, means that the client did not specify it. */
+  /** The total number. In any field of a request, null means that the client did not specify a value. */
   readonly partitions: number | null
 }
 
