@@ -10,8 +10,13 @@ import type { Stage } from '../clients/caller.ts'
 import type { Member } from '../clients/member.ts'
 import type { TestedGroup } from '../tested-group.ts'
 
-export function hasCaughtUp({ partitions, open }: GroupStatus): boolean {
-  return open === 0 && partitions.every(({ nextOffset, highWatermark }) => nextOffset === highWatermark)
+/** Only `lag` counts the records in the backlog of a key: they are below the position, and not open. */
+export function hasCaughtUp({ partitions, open, lag }: GroupStatus): boolean {
+  return (
+    open === 0 &&
+    lag === 0 &&
+    partitions.every(({ nextOffset, highWatermark }) => nextOffset === highWatermark)
+  )
 }
 
 /** G10: exactly the live members share the partitions evenly, and each knows its own. */
