@@ -209,7 +209,9 @@ export class JournaledStore extends StoreReader implements LogStore {
   }
 
   async indexRelieved(): Promise<void> {
-    await new Promise<void>((resolve) => this.#writer.afterPending(resolve))
+    const written = new Promise<void>((resolve) => this.#writer.afterPending(resolve))
+    // A failed writer drops its callbacks, but counts as drained.
+    await Promise.race([written, this.#writer.drained()])
     await this.#flusher.relieved()
   }
 

@@ -3,8 +3,11 @@ import { brokerId, groupId, slot, storeId, type BrokerId } from '../../../src/ba
 import type { BrokerInfo, Member, PartitionPlacement } from '../../../src/base/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../../src/base/topic-settings.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
-import { encodeCommand } from '../../../src/services/metadata/machine/commands.ts'
-import type { CommandOf, MetadataCommand } from '../../../src/services/metadata/machine/commands.ts'
+import {
+  encodeCommand,
+  type CommandOf,
+  type MetadataCommand,
+} from '../../../src/services/metadata/machine/commands.ts'
 import type { OperationSpec } from '../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import type { Row } from '../../../src/replication/replica/state-machine.ts'

@@ -115,6 +115,18 @@ test('lets applied state wait for the journal writes before it', async () => {
   assert.equal((await store.findOffset(GROUP, 0))?.slot, 1)
 })
 
+test('a replay can wait until the index has its offsets, or the journal has failed', async () => {
+  const { files, store, log } = await start()
+  void persist(store, GROUP, log.write(1, ['a']))
+  store.indexApplied(applied(1))
+  assert.equal(store.indexedOffset(GROUP), 0)
+  await store.indexRelieved()
+  assert.equal(store.indexedOffset(GROUP), applied(1).nextOffset)
+  files.journal.failWith = new Error('EIO')
+  store.append({ group: GROUP, writes: log.write(2, ['b']), onDurable() {} })
+  await store.indexRelieved()
+})
+
 test('reports how long each sync took', async () => {
   const infos: unknown[] = []
   let nowMs = 0
