@@ -1,17 +1,21 @@
-import { mkdtemp, rm } from 'node:fs/promises'
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { call, json } from '../test/system/api.ts'
+import { call, json, topicOf } from '../test/system/api.ts'
 import { restartGently } from '../test/system/rolling.ts'
-import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
+import { launchDev, MAIN, type DevCluster } from '../test/support/dev-cluster.ts'
+import { eventually } from '../test/support/eventually.ts'
 import { quantile } from './support/http-load.ts'
 import { benchOptions } from './support/options.ts'
 
 /**
  * Restarts each broker gracefully under load. Does a request to a live broker fail, and how long does the slowest one
  * take? Producers do not retry.
- * `npm run bench -- rolling-restart [--rounds 3]`
+ * `npm run bench -- rolling-restart [--rounds 3] [--from CHECKOUT]`
+ *
+ * With `--from`, the cluster begins with the build of another checkout, so the first round is a rolling upgrade.
  */
 const TOPIC = 'rolling'
 const PARTITIONS = 6
@@ -26,19 +30,25 @@ interface Load {
 }
 
 async function main(): Promise<void> {
-  const { rounds } = benchOptions({ rounds: 3 }).counts
+  const { counts, paths } = benchOptions({ rounds: 3 }, [], ['from'])
   const folder = await mkdtemp(join(tmpdir(), 'synod-rolling-'))
-  const cluster = await launchDev({ folder })
+  // `synod dev` restarts a broker through the path that it was started with, so this link selects the build.
+  const build = join(folder, 'build')
+  await symlink(paths.from === undefined ? dirname(MAIN) : resolve(paths.from, 'dist/synod'), build)
+  const cluster = await launchDev({ folder: join(folder, 'data'), main: join(build, 'main.js') })
+  await rm(build)
+  await symlink(dirname(MAIN), build)
   const load: Load = { stopping: undefined, isOver: false, latenciesMs: [], failures: [] }
   try {
     await call(cluster.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: PARTITIONS }))
     const producers = Array.from({ length: PRODUCERS }, (_, turn) => produce(cluster, load, turn))
-    for (let round = 0; round < rounds; round++) {
+    for (let round = 0; round < counts.rounds; round++) {
       for (const { id } of cluster.brokers()) await restartOne(cluster, load, id)
     }
     load.isOver = true
     await Promise.all(producers)
     report(load)
+    await checkStored(cluster, load)
   } finally {
     load.isOver = true
     await cluster.stop()
@@ -78,6 +88,18 @@ async function produce(cluster: DevCluster, load: Load, first: number): Promise<
     }
     load.latenciesMs.push(performance.now() - startMs)
   }
+}
+
+/** A failed request may have been stored too. */
+async function checkStored(cluster: DevCluster, { latenciesMs, failures }: Load): Promise<void> {
+  const acknowledged = latenciesMs.length - failures.length
+  await eventually(async () => {
+    const { partitions } = await topicOf(cluster.brokers()[0]!.url, TOPIC)
+    const stored = partitions.reduce((sum, { highWatermark = 0 }) => sum + highWatermark, 0)
+    const counts = `${acknowledged} records were acknowledged, and ${stored} are stored`
+    assert.ok(stored >= acknowledged && stored <= latenciesMs.length, counts)
+    console.log(counts)
+  })
 }
 
 function report({ latenciesMs, failures }: Load): void {

@@ -1,18 +1,24 @@
 import { parseArgs } from 'node:util'
 
-/** Command line options: positive integers (`--times 20`) and switches (`--silent`). */
-export interface BenchOptions<Counts extends string, Switches extends string> {
+/** Command line options: positive integers (`--times 20`), switches (`--silent`) and paths (`--from ../old`). */
+export interface BenchOptions<Counts extends string, Switches extends string, Paths extends string> {
   readonly counts: Readonly<Record<Counts, number>>
   readonly switches: Readonly<Record<Switches, boolean>>
+  readonly paths: Readonly<Partial<Record<Paths, string>>>
 }
 
 /** Exits with a message if an option is unknown or invalid. */
-export function benchOptions<Counts extends string, Switches extends string = never>(
+export function benchOptions<
+  Counts extends string,
+  Switches extends string = never,
+  Paths extends string = never,
+>(
   defaults: Readonly<Record<Counts, number>>,
   switchNames: readonly Switches[] = [],
-): BenchOptions<Counts, Switches> {
+  pathNames: readonly Paths[] = [],
+): BenchOptions<Counts, Switches, Paths> {
   const options: Record<string, { type: 'string' | 'boolean' }> = {}
-  for (const name of Object.keys(defaults)) options[name] = { type: 'string' }
+  for (const name of [...Object.keys(defaults), ...pathNames]) options[name] = { type: 'string' }
   for (const name of switchNames) options[name] = { type: 'boolean' }
   const values = parsed(options)
   const counts: Record<Counts, number> = { ...defaults }
@@ -22,7 +28,11 @@ export function benchOptions<Counts extends string, Switches extends string = ne
       refuse(`--${name} takes a positive integer, not '${String(values[name])}'.`)
   }
   const switches = Object.fromEntries(switchNames.map((name) => [name, values[name] === true]))
-  return { counts, switches: switches as Record<Switches, boolean> }
+  return {
+    counts,
+    switches: switches as Record<Switches, boolean>,
+    paths: values as Partial<Record<Paths, string>>,
+  }
 }
 
 function parsed(options: Record<string, { type: 'string' | 'boolean' }>): Record<string, unknown> {
@@ -30,7 +40,7 @@ function parsed(options: Record<string, { type: 'string' | 'boolean' }>): Record
     return parseArgs({ options }).values
   } catch (error) {
     const names = Object.entries(options).map(
-      ([name, { type }]) => `--${name}${type === 'string' ? ' N' : ''}`,
+      ([name, { type }]) => `--${name}${type === 'string' ? ' VALUE' : ''}`,
     )
     return refuse(`${(error as Error).message.split('.')[0]}. Known: ${names.join(', ')}.`)
   }
