@@ -345,7 +345,7 @@ export class Composition {
       onAddress: (peer, address) => {
         if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()
       },
-      onHeard: (peer, bootId) => heartbeats.heard(peer, bootId),
+      onHeard: (peer) => heartbeats.heard(peer),
       onRequest: async (_from, request, running) => {
         if (this.#control === undefined)
           throw new SynodError('no-leader', 'The broker is starting.', { retryAfterMs: 500 })

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { brokerId } from '../../src/base/ids.ts'
 import { readAll } from '../support/cluster.ts'
 import { key } from './entries.ts'
 import { highWatermark, isLeader, leadersAmong, slotCount, withTopic } from './with-topic.ts'
@@ -20,6 +21,12 @@ test('a leader that restarts at once and then hangs in its startup is replaced',
   await cluster.open(leader)
   const receipt = await cluster.finish(cluster.append(follower, topic, 'after'))
   assert.notEqual(receipt.leader, leader)
+})
+
+test('a leader that accepts connections but cannot open any is replaced', async (t) => {
+  const { cluster, topic, leader, followers } = await withTopic(t)
+  for (const id of followers) cluster.network.cut(brokerId(leader), brokerId(id), { oneWay: true })
+  await cluster.until(() => assert.equal(leadersAmong(cluster, topic, followers), 1))
 })
 
 test('without a majority an append is refused as such after a while, and what was stored stays readable', async (t) => {

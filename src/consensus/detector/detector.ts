@@ -156,16 +156,10 @@ export class Detector {
     return this.#nowMs - state.heartbeatAtMs <= this.#tuning.suspectMs
   }
 
-  /** Any message counts as a sign of life. `bootId` names the process that sent it, if that is known. */
-  onHeard(peer: BrokerId, nowMs: number, bootId?: string): void {
+  /** Any message counts as a sign of life. */
+  onHeard(peer: BrokerId, nowMs: number): void {
     const state = this.#peers.get(peer)
-    if (state === undefined) return
-    this.#hear(state, nowMs)
-    if (bootId === undefined || state.bootId === '' || state.bootId === bootId) return
-    // A starting process answers on its lanes long before its first heartbeat. It must not pass for the old one, which
-    // may have been a leader.
-    state.bootId = ''
-    state.report = { ...state.report, heard: [], store: undefined }
+    if (state !== undefined) this.#hear(state, nowMs)
   }
 
   #hear(state: PeerState, nowMs: number): void {
@@ -256,18 +250,25 @@ export class Detector {
   }
 
   /**
-   * A peer's links come from its own report, which is ignored once the peer is dead. Its link to this broker is judged
-   * locally, where changes show sooner.
+   * A peer's links come from its own report, which is ignored once the peer is dead. A peer that is alive but not heard
+   * may be a new process that is still starting, or may be unable to open connections. Its old report must not keep it the
+   * leader, so the other end must confirm each link. Its link to this broker is judged locally, where changes show sooner.
    */
   #describe(peer: BrokerId): PeerView {
     const state = this.#peers.get(peer)
     invariant(state !== undefined, 'Only watched peers are described.')
     const alive = this.#isAlive(state)
     const links = new Set<BrokerId>([peer])
-    if (alive) for (const other of state.report.heard) if (other !== this.#self) links.add(other)
+    const isReportCurrent = this.isHeard(peer)
+    for (const other of alive ? state.report.heard : [])
+      if (other !== this.#self && (isReportCurrent || this.#reportsLink(other, peer))) links.add(other)
     if (this.#isLinked(peer)) links.add(this.#self)
     const { stalled, draining, full, store } = state.report
     return { alive, bootId: state.bootId, stalled, draining, full, links, store }
+  }
+
+  #reportsLink(peer: BrokerId, to: BrokerId): boolean {
+    return this.isHeard(peer) && this.#peers.get(peer)!.report.heard.includes(to)
   }
 
   /** An immutable snapshot. */

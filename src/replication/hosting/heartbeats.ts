@@ -161,8 +161,8 @@ export class Heartbeats {
     this.#ticker.stop()
   }
 
-  heard(peer: BrokerId, bootId?: string): void {
-    this.#options.detector.onHeard(peer, this.#options.clock.nowMs(), bootId)
+  heard(peer: BrokerId): void {
+    this.#options.detector.onHeard(peer, this.#options.clock.nowMs())
   }
 
   refused(peer: BrokerId): void {

@@ -114,7 +114,7 @@ export class HttpTransport implements Transport {
     this.#incoming = new IncomingLanes({
       context,
       handlers,
-      onHeard: (peer, bootId) => this.#onHeard(peer, bootId),
+      onHeard: (peer) => this.#onHeard(peer),
       onArrived: (peer) => this.#links.get(peer)?.open(),
     })
     const endpoints = new InternalEndpoints({ context, secrets, handlers, incoming: this.#incoming })
@@ -177,10 +177,10 @@ export class HttpTransport implements Transport {
     return this.#links.get(peer)
   }
 
-  #onHeard(peer: BrokerId, bootId: string): void {
+  #onHeard(peer: BrokerId): void {
     const link = this.#links.get(peer)
-    if (link === undefined) this.#handlers?.onHeard(peer, bootId)
-    else link.heard(bootId)
+    if (link === undefined) this.#handlers?.onHeard(peer)
+    else link.heard()
   }
 
   /** Opens and closes links to match the current peers. */
@@ -198,7 +198,7 @@ export class HttpTransport implements Transport {
         peer: broker,
         place,
         context: this.#context,
-        onHeard: (bootId) => this.#handlers?.onHeard(broker, bootId),
+        onHeard: () => this.#handlers?.onHeard(broker),
         onRefused: () => this.#handlers?.onRefused(broker),
         onBlocked: (isBlocked) => this.#handlers?.onBlocked?.(broker, isBlocked),
         onDuplicateBrokerId: (detail) => this.#handlers?.onDuplicateBrokerId(detail),

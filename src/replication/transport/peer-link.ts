@@ -26,7 +26,7 @@ export interface PeerLinkOptions {
   readonly peer: BrokerId
   readonly place: PeerPlace
   readonly context: LaneContext
-  onHeard(bootId: string): void
+  onHeard(): void
   onRefused(): void
   onBlocked(isBlocked: boolean): void
   onDuplicateBrokerId(detail: string): void
@@ -112,9 +112,9 @@ export class PeerLink {
   }
 
   /** Records that authenticated data arrived from the peer, on any incoming or outgoing lane. */
-  heard(bootId: string): void {
+  heard(): void {
     this.#refusals.heard(this.#clock.nowMs())
-    this.#options.onHeard(bootId)
+    this.#options.onHeard()
   }
 
   /**
@@ -167,12 +167,12 @@ export class PeerLink {
       this.#controlHeardAtMs = this.#clock.nowMs()
       for (const other of LANES) this.#lanes[other].dial()
     }
-    this.heard(this.#lanes[lane].peerBootId)
+    this.heard()
   }
 
   #onFlush(lane: LaneName, flush: Buffer): void {
     if (lane === 'ctl') this.#controlHeardAtMs = this.#clock.nowMs()
-    this.heard(this.#lanes[lane].peerBootId)
+    this.heard()
     try {
       for (const frame of framesOf(flush)) {
         this.#options.context.counters.lanes[lane].framesIn++

@@ -63,8 +63,8 @@ export interface TransportHandlers {
   onDuplicateBrokerId(detail: string): void
   /** A peer opened an authenticated lane and named the address at which it is reached. */
   onAddress?(peer: BrokerId, address: PeerAddress): void
-  /** Authenticated data arrived from the peer's process `bootId`, which may still be starting. */
-  onHeard(peer: BrokerId, bootId: string): void
+  /** Authenticated data arrived from the peer. */
+  onHeard(peer: BrokerId): void
   /**
    * A thrown SynodError is returned to the peer. `deadlineMs` is the remaining time. A response above 1 KiB may be
    * replaced with 'overloaded', so a request with side effects must have a smaller response.

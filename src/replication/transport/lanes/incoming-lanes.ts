@@ -23,7 +23,7 @@ import {
 export interface IncomingLanesOptions {
   readonly context: LaneContext
   readonly handlers: TransportHandlers
-  onHeard(peer: BrokerId, bootId: string): void
+  onHeard(peer: BrokerId): void
   /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
   onArrived(peer: BrokerId): void
 }
@@ -77,7 +77,7 @@ export class IncomingLanes {
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
         this.#onProven(proven)
       },
-      onHeard: () => this.#options.onHeard(opening.from, opening.bootId),
+      onHeard: () => this.#options.onHeard(opening.from),
       onEnd: (ended) => this.#onEnd(ended),
     })
     this.#all.add(lane)

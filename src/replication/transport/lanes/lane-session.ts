@@ -70,8 +70,6 @@ export class LaneSession {
   readonly clusterId: string
   /** When data last arrived from the peer, even a partial flush. */
   heardAtMs = 0
-  /** Empty until the lane is open. */
-  peerBootId = ''
   readonly #options: LaneSessionOptions
   readonly #opening: Opening
   readonly #connection: HttpConnection
@@ -148,7 +146,6 @@ export class LaneSession {
       onFlush,
     })
     this.heardAtMs = context.clock.nowMs()
-    this.peerBootId = acceptance.bootId
     onOpen(this.#connection, forward)
   }
 

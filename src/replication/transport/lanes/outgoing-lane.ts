@@ -65,11 +65,6 @@ export class OutgoingLane {
     return this.#state
   }
 
-  /** The process at the other end, while the lane is open. */
-  get peerBootId(): string {
-    return this.#session?.peerBootId ?? ''
-  }
-
   /** Whether a frame of this size fits without dropping another. */
   hasRoomFor(byteLength: number): boolean {
     return this.#queue.hasRoomFor(byteLength)
