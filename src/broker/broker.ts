@@ -17,7 +17,7 @@ import { connectionsWithin, openFilesMax, connectionsInMemory } from './open-fil
 import { findWorkingCluster, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
-import { READER_SCHEDULER } from '../api/http/follow/reader-scheduler.ts'
+import { READER_SCHEDULER } from '../api/service/read/scheduler.ts'
 import { Gateway } from '../api/http/gateway.ts'
 import type { Ports } from '../api/service/ports.ts'
 import type { Pool } from '../base/pools/pool.ts'

@@ -3,10 +3,10 @@ import { test, type TestContext } from 'node:test'
 import { z } from '@hono/zod-openapi'
 
 import { validateBody } from '../../../src/api/http/api/validation.ts'
-import { LineSplitter } from '../../../src/api/http/produce/ingest/line-splitter.ts'
+import { LineSplitter } from '../../../src/api/http/ingest/line-splitter.ts'
 import { parseBatch, parseRecord } from '../../../src/api/http/records/batch-body.ts'
 import { valueOfBody } from '../../../src/api/http/records/record-draft.ts'
-import { readFrame } from '../../../src/api/http/ws/session/session-json.ts'
+import { readFrame } from '../../../src/api/http/ws/session/codecs.ts'
 import { upTo } from '../../support/lists.ts'
 import { openWithTopic } from './support/open-gateway.ts'
 

@@ -4,9 +4,9 @@ import type { RouteConfig, RouteHandler } from '@hono/zod-openapi'
 import type { Handler } from 'hono'
 
 import type { ErrorCode } from '../../../base/errors.ts'
-import type { ProduceParts } from '../records/append.ts'
+import type { ProduceParts } from '../../service/produce/plan.ts'
 import type { BodyKind } from '../server/body-reader.ts'
-import type { AccessRule } from '../server/caller.ts'
+import type { AccessRule } from '../server/credentials.ts'
 import type { RequestContext } from '../server/context.ts'
 import type { Query } from '../server/request.ts'
 

@@ -1,7 +1,7 @@
 import { VERSION } from '../../../base/version.ts'
 import { EVENT_SCHEMAS } from '../feeds/feeds.ts'
-import { CLOSE_CODE, CLOSE_REASONS } from '../ws/close-code.ts'
-import { SERVER_FRAME_BYTES_MAX } from '../ws/frame-size.ts'
+import { CLOSE_CODE, CLOSE_REASONS } from '../ws/socket/close-code.ts'
+import { SERVER_FRAME_BYTES_MAX } from '../ws/socket/frame-size.ts'
 import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
 import { openapiDocument } from './document.ts'
 

@@ -1,8 +1,8 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { Feed } from '../../../services/insight/port/feed.ts'
-import { READER_SCHEDULER } from '../follow/reader-scheduler.ts'
-import type { AccessRule } from '../server/caller.ts'
+import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
+import type { AccessRule } from '../server/credentials.ts'
 import type { RequestContext } from '../server/context.ts'
 
 /** A rough size of an event, for the scheduler. */

@@ -5,7 +5,7 @@ import type { Episode, TraceEvent } from '../../../consensus/trace/event.ts'
 import { ROLES, TRACED_MESSAGES } from '../../../consensus/trace/packed.ts'
 import { brokerIdSchema, count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findPartition, findTopic } from '../records/topic-lookup.ts'
+import { findPartition, findTopic } from '../../service/topics.ts'
 import type { FeedDefinition } from './feed.ts'
 
 export const SLOTS = { min: 1, max: 10 ** 15 - 1 }

@@ -1,9 +1,9 @@
 import type { Topic } from '../../../base/topic.ts'
-import { checkTopicName, findPartition, topicNotFound } from '../records/topic-lookup.ts'
+import { checkTopicName, findPartition, topicNotFound } from '../../service/topics.ts'
 import type { Topics } from '../../../services/metadata/port/topics.ts'
 import type { LookupContext } from '../server/context.ts'
-import { decodeCursor, type Cursor } from './cursor.ts'
-import { CURSOR_PREFIX, parseFrom, type StartPlan } from './start-position.ts'
+import { decodeCursor, type Cursor } from '../../service/read/cursor.ts'
+import { CURSOR_PREFIX, parseFrom, type StartPlan } from '../../service/read/start-position.ts'
 
 /** The source of a page, a stream or a subscription. */
 export interface ReadTarget {

@@ -3,9 +3,9 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { SynodError } from '../../../base/errors.ts'
 import type { Fetched, FetchRequest, GroupRef, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
-import { encodeFairly, whileReserving } from '../follow/reader-scheduler.ts'
-import { createOnFirstUse } from '../follow/group-lookup.ts'
-import { idempotencyKeyOf } from '../records/append.ts'
+import { encodeFairly, whileReserving } from '../../service/read/scheduler.ts'
+import { createOnFirstUse } from '../../service/groups/lookup.ts'
+import { idempotencyKeyOf } from '../../service/produce/plan.ts'
 import {
   checkMemberName,
   DELAY_MS_MAX,
@@ -16,10 +16,10 @@ import {
 } from '../records/group-fields.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../records/page-bounds.ts'
 import { valueHeaders } from '../records/value-headers.ts'
-import { admitAgain } from '../server/caller.ts'
+import { admitAgain } from '../server/credentials.ts'
 import { topicIdentity, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
-import { watchRequest } from '../server/long-requests.ts'
+import { watchRequest } from '../../service/shared/long-requests.ts'
 import { choice, ClientGone, duration, wholeNumber, type Query } from '../server/request.ts'
 import { sendResponse, type FullResponse, reserveUntilSent } from '../server/response.ts'
 import { groupRef } from './group-ref.ts'

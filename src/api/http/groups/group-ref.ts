@@ -3,7 +3,7 @@ import { groupNameSchema } from '../api/group-schemas.ts'
 import { topicParams } from '../api/parameters.ts'
 import { TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { checkGroupName } from '../records/group-fields.ts'
-import { findTopic } from '../records/topic-lookup.ts'
+import { findTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
 // How a request names a group.

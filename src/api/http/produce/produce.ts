@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { parseBatch } from '../records/batch-body.ts'
-import { findTopicFor, storeBatch } from '../records/store-batch.ts'
+import { findTopicFor, storeBatch } from '../records/receipts.ts'
 import { wholeNumber } from '../server/request.ts'
 import { redirected, sendProduced } from '../server/response.ts'
 import {
@@ -13,7 +13,7 @@ import {
   receiptJson,
   parseAppendOptions,
   type ProduceInput,
-} from '../records/append.ts'
+} from '../../service/produce/plan.ts'
 import type { RequestContext } from '../server/context.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
 

@@ -1,8 +1,8 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import type { FreshnessOf } from '../follow/read-level.ts'
-import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
-import { CURSOR_PREFIX } from '../follow/start-position.ts'
+import { resolveCursor, resolvePlan } from '../../service/read/start.ts'
+import { CURSOR_PREFIX } from '../../service/read/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
 import { type LookupContext, type RequestContext } from '../server/context.ts'
 

@@ -2,24 +2,24 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
 import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
-import { encodeCursor } from '../follow/cursor.ts'
-import { encodeFairly, PARTITION_BYTES } from '../follow/reader-scheduler.ts'
+import { encodeCursor } from '../../service/read/cursor.ts'
+import { encodeFairly, PARTITION_BYTES } from '../../service/read/scheduler.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { resolvePlan } from '../follow/resolve-plan.ts'
+import { resolvePlan } from '../../service/read/start.ts'
 import {
   awaitAny,
   readRoundRobin,
   type PartitionResult,
   type RoundRobinReads,
-} from '../follow/round-robin-reads.ts'
-import { CURSOR_PREFIX } from '../follow/start-position.ts'
+} from '../../service/read/page.ts'
+import { CURSOR_PREFIX } from '../../service/read/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
-import { admitAgain } from '../server/caller.ts'
+import { admitAgain } from '../server/credentials.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
-import { watchRequest } from '../server/long-requests.ts'
+import { watchRequest } from '../../service/shared/long-requests.ts'
 import { ClientGone, type Query } from '../server/request.ts'
 import { redirected, sendJson, reserveUntilSent } from '../server/response.ts'
 import { bytesOf, knownEnd, recordsFrom } from './read-page.ts'

@@ -1,17 +1,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
-import { ndjsonFrom } from '../follow/encoded-batch.ts'
-import { TopicFollower, type Chunk } from '../follow/follow.ts'
+import { ndjsonFrom } from '../records/encoded-batch.ts'
+import { TopicFollower, type Chunk } from '../../service/read/follower.ts'
 import { freshnessOf } from '../follow/read-level.ts'
-import { resolvePlan } from '../follow/resolve-plan.ts'
+import { resolvePlan } from '../../service/read/start.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
-import { watchRequest } from '../server/long-requests.ts'
+import { watchRequest } from '../../service/shared/long-requests.ts'
 import { choice } from '../server/request.ts'
 import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
-import { streamRecords, type StreamInput } from './stream-records.ts'
+import { streamRecords, type StreamInput } from '../routes/record-streams.ts'
 
 const CHUNK_BYTES_MAX = 256 * 1024
 

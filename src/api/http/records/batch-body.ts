@@ -7,7 +7,7 @@ import {
   type RecordDraft,
   type RecordHeader,
 } from '../../../services/log/port/record.ts'
-import type { PlacedDraft } from './append.ts'
+import type { PlacedDraft } from '../../service/produce/plan.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
 import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import {

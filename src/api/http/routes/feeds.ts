@@ -9,10 +9,10 @@ import { textResponse } from '../api/responses.ts'
 import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '../feeds/feed.ts'
 import { afterSchema } from '../feeds/feeds.ts'
 import { drained } from '../server/drain-monitor.ts'
-import { describeError } from '../server/error-report.ts'
+import { describeError } from '../server/rejection.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
-import { watchRequest } from '../server/long-requests.ts'
+import { watchRequest } from '../../service/shared/long-requests.ts'
 
 const HEARTBEAT_MS = 15_000
 

@@ -17,7 +17,7 @@ import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../api
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
 import { recordIdText } from '../records/group-fields.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findTopic } from '../records/topic-lookup.ts'
+import { findTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './groups.ts'
 

@@ -25,7 +25,7 @@ import {
   settingsShape,
   topicNameSchema,
 } from '../api/schemas.ts'
-import { fullGroupId, resolvePositions } from '../follow/group-lookup.ts'
+import { fullGroupId, resolvePositions } from '../../service/groups/lookup.ts'
 import {
   CREATE_CODES,
   GROUP_CODES,
@@ -34,7 +34,7 @@ import {
   groupRef,
   POSITION_CODES,
 } from '../groups/group-ref.ts'
-import { namedPartition, topicNotFound } from '../records/topic-lookup.ts'
+import { namedPartition, topicNotFound } from '../../service/topics.ts'
 import type { LookupContext, RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(groupSettings)

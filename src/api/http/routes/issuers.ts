@@ -22,7 +22,7 @@ import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { bounded, count, givenTime, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/caller.ts'
+import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/credentials.ts'
 import { brokersBehind, limitsSchema } from './keys.ts'
 
 const text = (max: number, description: string) => bounded(z.string().min(1).max(max)).describe(description)

@@ -20,7 +20,7 @@ import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '.
 import { PAXOS_FEED, SLOT_DESCRIPTION, SLOTS } from '../feeds/paxos-feed.ts'
 import { findTarget } from '../follow/target.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findPartition, findTopic } from '../records/topic-lookup.ts'
+import { findPartition, findTopic } from '../../service/topics.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
 import { feedEndpoint } from './feeds.ts'

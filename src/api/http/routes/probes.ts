@@ -4,7 +4,7 @@ import type { Health } from '../../../base/status.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
-import { RequestCaller } from '../server/caller.ts'
+import { RequestCaller } from '../server/credentials.ts'
 
 interface Verdict {
   readonly isOk: boolean

@@ -17,7 +17,7 @@ import {
   time,
 } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { findTopic, namedPartition } from '../records/topic-lookup.ts'
+import { findTopic, namedPartition } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 import { sortedTopics, visibleTopics } from './topic-list.ts'
 

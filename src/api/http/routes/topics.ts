@@ -17,7 +17,7 @@ import {
   topicNameSchema,
 } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findTopic } from '../records/topic-lookup.ts'
+import { findTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(topicSettings)

@@ -10,10 +10,10 @@ import { PauseDetector } from '../../../base/time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 import type { AccountedRequest } from './accounted-request.ts'
-import { ConnectionAccount } from './connection-account.ts'
+import { ConnectionAccount } from '../../service/shared/connection-account.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
 import type { BodyReader } from './body-reader.ts'
-import type { Pools } from './pools.ts'
+import type { Pools } from '../../service/shared/pools.ts'
 
 /** The maximum number of pipelined requests per connection. Legitimate clients stay far below it. */
 export const PENDING_RESPONSES_MAX = 1_000

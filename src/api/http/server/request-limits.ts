@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 
 import type { Meter } from '../../../services/access/limits/meter.ts'
-import type { AccessRule } from './caller.ts'
+import type { AccessRule } from './credentials.ts'
 
 const READING_RULES: readonly AccessRule[] = ['read', 'consume']
 

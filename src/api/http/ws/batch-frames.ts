@@ -1,11 +1,11 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
-import { recordsOf, type Chunk } from '../follow/follow.ts'
-import { cachedEncoding, encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
+import { recordsOf, type Chunk } from '../../service/read/follower.ts'
+import { cachedEncoding, encodedFrom, encodedOnce, type EncodedBatch } from '../records/encoded-batch.ts'
 import { withMembers } from '../records/group-fields.ts'
 import { batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
-import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
-import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
+import { SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
+import { headerLength, textFrame, writeHeader, type Opcode } from './socket/frame.ts'
 
 /**
  * The content of each frame: one record, an array of up to `batchMax` records, or one value. `bytesMax` limits its

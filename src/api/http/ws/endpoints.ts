@@ -15,7 +15,7 @@ import {
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
 import { hintUrl, type RequestContext } from '../server/context.ts'
-import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
+import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
 
 /** Upgrade requests go to subscribe.ts. These handlers only see plain HTTP requests. */
 export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [

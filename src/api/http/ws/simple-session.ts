@@ -1,10 +1,10 @@
 import type { Meter } from '../../../services/access/limits/meter.ts'
-import { checkRule, type Need } from '../server/caller.ts'
-import { describeError, reportSafely, type ErrorSource } from '../server/error-report.ts'
-import type { LongRequests } from '../server/long-requests.ts'
-import { closeCodeOf, isUnconfirmed } from './close-code.ts'
-import type { WebSocketConnection } from './connection.ts'
-import { textFrame } from './frame.ts'
+import { checkRule, type Need } from '../server/credentials.ts'
+import { describeError, reportSafely, type ErrorSource } from '../server/rejection.ts'
+import type { LongRequests } from '../../service/shared/long-requests.ts'
+import { closeCodeOf, isUnconfirmed } from './socket/close-code.ts'
+import type { WebSocketConnection } from './socket/connection.ts'
+import { textFrame } from './socket/frame.ts'
 
 /** The source of a simple subscription's records. */
 export interface SimpleFeed {

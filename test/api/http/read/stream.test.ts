@@ -10,8 +10,8 @@ import { startHttpServer } from '../../../support/http-server.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { contextOf } from '../support/context.ts'
 import { failWith, openPorts } from '../support/test-ports.ts'
-import { countedBatch, storedRecord } from '../follow/batches.ts'
-import { VirtualTimers } from '../follow/virtual-timers.ts'
+import { countedBatch, storedRecord } from '../support/batches.ts'
+import { VirtualTimers } from '../support/virtual-timers.ts'
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]

@@ -5,7 +5,7 @@ import {
   namedPartition,
   partitionOfKey,
   StickyPartitioner,
-} from '../../../../src/api/http/records/topic-lookup.ts'
+} from '../../../../src/api/service/topics.ts'
 import { openPorts } from '../support/test-ports.ts'
 
 test('the default partitioner is zlib’s crc32 of the key’s UTF-8', async (t) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { batchLines, recordJson } from '../../../../src/api/http/records/record-json.ts'
-import { countedBatch, storedRecord } from '../follow/batches.ts'
+import { countedBatch, storedRecord } from '../support/batches.ts'
 
 const TIME = '2023-11-14T22:13:20.000Z'
 const at = { timestampMs: Date.parse(TIME) }

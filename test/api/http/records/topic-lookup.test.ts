@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { findPartition, TopicCreator } from '../../../../src/api/http/records/topic-lookup.ts'
+import { findPartition, TopicCreator } from '../../../../src/api/service/topics.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import { contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Chunk } from '../../../../src/api/http/follow/follow.ts'
+import type { Chunk } from '../../../../src/api/service/read/follower.ts'
 import { recordJson } from '../../../../src/api/http/records/record-json.ts'
 import { chunkFrames } from '../../../../src/api/http/ws/batch-frames.ts'
-import { countedBatch, storedRecord } from '../follow/batches.ts'
+import { countedBatch, storedRecord } from '../support/batches.ts'
 import type { CommittedBatch } from '../../../../src/services/log/port/record.ts'
 
 function chunkOf(batches: readonly CommittedBatch[], fromOffset: number): Chunk {

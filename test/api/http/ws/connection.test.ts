@@ -5,7 +5,7 @@ import { test, type TestContext } from 'node:test'
 import { eventually, within } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { turns } from '../../../support/virtual-clock.ts'
-import { VirtualTimers } from '../follow/virtual-timers.ts'
+import { VirtualTimers } from '../support/virtual-timers.ts'
 import { startWithTopic, type SubscribeServer } from './subscribe-server.ts'
 
 /** A subscriber that speaks the protocol by hand, so that it can stop reading and never answers a ping. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Chunk, TopicFollower } from '../../../../src/api/http/follow/follow.ts'
-import type { WebSocketConnection } from '../../../../src/api/http/ws/connection.ts'
-import { Flow } from '../../../../src/api/http/ws/flow.ts'
+import type { Chunk, TopicFollower } from '../../../../src/api/service/read/follower.ts'
+import type { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
+import { Flow } from '../../../../src/api/http/ws/socket/flow.ts'
 import { turns } from '../../../support/virtual-clock.ts'
-import { countedBatch, storedRecord } from '../follow/batches.ts'
+import { countedBatch, storedRecord } from '../support/batches.ts'
 
 /** A log's end that grows when the test says so. */
 class FakeFollower {

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { test } from 'node:test'
 import type { WebSocket } from 'ws'
-import { FrameReader } from '../../../../src/api/http/ws/frame-reader.ts'
+import { FrameReader } from '../../../../src/api/http/ws/socket/frame-reader.ts'
 
 test('a fragment that `ws` keeps does not keep its socket read in memory', () => {
   const pieces: Buffer[] = []

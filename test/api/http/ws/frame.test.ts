@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { headerLength, textFrame, writeHeader } from '../../../../src/api/http/ws/frame.ts'
+import { headerLength, textFrame, writeHeader } from '../../../../src/api/http/ws/socket/frame.ts'
 
 test('writes the three lengths of header that the protocol has', () => {
   for (const length of [0, 1, 125, 126, 65_535, 65_536, 5_000_000]) {

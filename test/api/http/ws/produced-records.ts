@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { PlacedDraft } from '../../../../src/api/http/records/append.ts'
+import type { PlacedDraft } from '../../../../src/api/service/produce/plan.ts'
 import type { SessionCodec } from '../../../../src/api/http/ws/session/session-codec.ts'
 
 /** The records of a message that is a produce frame. */

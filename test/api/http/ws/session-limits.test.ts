@@ -6,7 +6,7 @@ import { eventually, within } from '../../../support/eventually.ts'
 import { upTo } from '../../../support/lists.ts'
 import { turns } from '../../../support/virtual-clock.ts'
 import { gate } from '../support/test-ports.ts'
-import { VirtualTimers } from '../follow/virtual-timers.ts'
+import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openSession, startWithSession, subscribe } from './session-client.ts'
 import { startSubscribeServer, startWithTopic } from './subscribe-server.ts'
 

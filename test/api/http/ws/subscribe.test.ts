@@ -10,8 +10,8 @@ import { brokerId } from '../../../../src/base/ids.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
-import { countedBatch, storedRecord } from '../follow/batches.ts'
-import { VirtualTimers } from '../follow/virtual-timers.ts'
+import { countedBatch, storedRecord } from '../support/batches.ts'
+import { VirtualTimers } from '../support/virtual-timers.ts'
 import { refusal, startSubscribeServer, startWithTopic, type Received } from './subscribe-server.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]

@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
-import { WebSocketConnection } from '../../../../src/api/http/ws/connection.ts'
+import { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
 import { accountOf } from '../../../api/http/support/accounts.ts'
 import { checkHandshake } from '../../../../src/api/http/ws/handshake.ts'
 import { createWebSocketServer } from '../../../../src/api/http/ws/web-socket-server.ts'

@@ -3,7 +3,7 @@ import type { LeaseTerms } from '../../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../../services/groups/port/status.ts'
 import type { ServerFrame } from '../session/session-frames.ts'
 import type { Timers } from '../../../../base/time/clock.ts'
-import type { ConnectionAccount } from '../../server/connection-account.ts'
+import type { ConnectionAccount } from '../../../service/shared/connection-account.ts'
 import type { GatewayContext } from '../../server/context.ts'
 
 /** A record as a group subscription sends it. */

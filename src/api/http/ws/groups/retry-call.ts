@@ -1,6 +1,6 @@
 import { isTransient } from '../../../../base/errors.ts'
-import { retryFor, UNREADABLE_MS_MAX } from '../../follow/retry.ts'
-import { isUnconfirmed } from '../close-code.ts'
+import { retryFor, UNREADABLE_MS_MAX } from '../../../service/log-reads.ts'
+import { isUnconfirmed } from '../socket/close-code.ts'
 import type { ConsumerContext } from './consumer.ts'
 
 /** Repeats a call while the group has no coordinator. All calls about groups are safe to repeat. */

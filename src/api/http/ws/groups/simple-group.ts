@@ -1,11 +1,11 @@
 import type { Timers } from '../../../../base/time/clock.ts'
 import { uncachedFrames, type FrameStyle } from '../batch-frames.ts'
-import type { WebSocketConnection } from '../connection.ts'
-import { CREDIT_MAX } from '../credit.ts'
+import type { WebSocketConnection } from '../socket/connection.ts'
+import { CREDIT_MAX } from '../../../service/read/credit.ts'
 import type { SimpleFeed } from '../simple-session.ts'
 import type { ConsumerContext } from './consumer.ts'
-import { GroupSubscription, type GroupTarget } from './group-subscription.ts'
-import { Pings } from './pings.ts'
+import { GroupSubscription, type GroupTarget } from '../../../service/groups/subscription.ts'
+import { Pings } from '../socket/group-socket.ts'
 
 /** Many libraries reply to a ping only when the application has read up to it. */
 const RECORDS_PER_PING = 10

@@ -1,6 +1,6 @@
 import { FEEDS } from '../../feeds/feeds.ts'
-import type { Need } from '../../server/caller.ts'
-import type { FrameCost } from '../frame-pace.ts'
+import type { Need } from '../../server/credentials.ts'
+import type { FrameCost } from '../socket/frame-pace.ts'
 import type { ClientFrame, ClientFrameOf } from './session-frames.ts'
 
 /**

@@ -1,5 +1,5 @@
-import type { PlacedDraft } from '../../records/append.ts'
-import type { Chunk } from '../../follow/follow.ts'
+import type { PlacedDraft } from '../../../service/produce/plan.ts'
+import type { Chunk } from '../../../service/read/follower.ts'
 import type { GroupRecord, RecordLease } from '../groups/consumer.ts'
 import type { ClientFrame, ClientFrameOf, ServerFrame } from './session-frames.ts'
 

@@ -1,7 +1,7 @@
 import { pumpFeed, type FeedSink } from '../../feeds/feed.ts'
 import { FEEDS } from '../../feeds/feeds.ts'
 import type { RequestContext } from '../../server/context.ts'
-import type { WebSocketConnection } from '../connection.ts'
+import type { WebSocketConnection } from '../socket/connection.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
 

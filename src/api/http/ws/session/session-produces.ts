@@ -1,10 +1,10 @@
 import { SynodError } from '../../../../base/errors.ts'
 import { draining } from '../../problem.ts'
 import type { Topic } from '../../../../base/topic.ts'
-import type { PlacedDraft, ProduceParts } from '../../records/append.ts'
-import { findTopicFor, storeBatch } from '../../records/store-batch.ts'
+import type { PlacedDraft, ProduceParts } from '../../../service/produce/plan.ts'
+import { findTopicFor, storeBatch } from '../../records/receipts.ts'
 import type { GatewayContext, RequestContext } from '../../server/context.ts'
-import type { WebSocketConnection } from '../connection.ts'
+import type { WebSocketConnection } from '../socket/connection.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
 

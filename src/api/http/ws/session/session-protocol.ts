@@ -1,6 +1,6 @@
 import { BINARY_CODEC } from './session-binary.ts'
 import type { SessionCodec } from './session-codec.ts'
-import { TEXT_CODEC } from './session-json.ts'
+import { TEXT_CODEC } from './codecs.ts'
 
 /** The default comes first. */
 export const SUBPROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const

@@ -1,16 +1,16 @@
 import type { Principal } from '../../../../services/access/principal.ts'
 import { SynodError } from '../../../../base/errors.ts'
 import { draining } from '../../problem.ts'
-import { checkRule, type Need } from '../../server/caller.ts'
+import { checkRule, type Need } from '../../server/credentials.ts'
 import { logOf, type RequestContext } from '../../server/context.ts'
 import type { Ending } from '../groups/consumer.ts'
-import type { GroupRequest } from '../groups/group-subscription.ts'
-import { Pings } from '../groups/pings.ts'
+import type { GroupRequest } from '../../../service/groups/subscription.ts'
+import { Pings } from '../socket/group-socket.ts'
 import { needOf } from './frame-access.ts'
 import { SessionFeed } from './session-feed.ts'
 import type { ClientFrameOf, SubscriptionState } from './session-frames.ts'
 import { SessionGroup, type GroupFrame, type SessionGroupOptions } from './session-group.ts'
-import { findStart, SessionSubscription } from './session-subscription.ts'
+import { findStart, SessionSubscription } from './subscriptions.ts'
 
 /** Concurrent subscriptions per session. */
 export const SUBSCRIPTIONS_MAX = 64

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import { LineSplitter } from '../../../../../src/api/http/produce/ingest/line-splitter.ts'
+import { LineSplitter } from '../../../../../src/api/http/ingest/line-splitter.ts'
 
 function split(chunks: readonly string[], lineBytesMax = 1_000) {
   const splitter = new LineSplitter(lineBytesMax)

@@ -7,7 +7,7 @@ import { BINARY_FRAMES } from '../../../../../src/api/http/ws/session/session-fr
 import type { RecordForm } from '../../../../../src/services/log/port/record.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { pluck } from '../../../../support/lists.ts'
-import { countedBatch, storedRecord } from '../../follow/batches.ts'
+import { countedBatch, storedRecord } from '../../support/batches.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
 import { openSession, parseServerFrame, subscribe } from '../session-client.ts'

@@ -1,0 +1,146 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import { SynodError } from '../../../base/errors.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { RequestContext } from '../server/context.ts'
+
+/** An ingest that makes no progress for this long can be evicted from a full pool. */
+const STALLED_MS = 1_000
+
+/**
+ * Reads the body of an ingest with backpressure. Reading pauses while the caller's share of the pool is used up, the
+ * client does not read its receipts, or the caller has used up its limit.
+ */
+export class Inflow {
+  /** From `watchRequest`. */
+  readonly ended: AbortSignal
+  readonly #request: IncomingMessage
+  readonly #response: ServerResponse
+  readonly #context: RequestContext
+  readonly #timers: Timers
+  /** Read from the socket, and waiting for room in the pool. */
+  #chunk: Buffer | undefined
+  /** Lines that are being stored leave by themselves, so it is pinned until the ingest stalls. */
+  readonly #claim: Claim
+  #evicted: SynodError | undefined
+  /** When the wait for the current line or chunk began. */
+  #stuckSinceMs: number | undefined
+  #isOver = false
+  #pause: Promise<void> | undefined
+  #resolve: (() => void) | undefined
+  readonly #wake = (): void => this.wake()
+
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    context: RequestContext,
+    { timers, ended }: { readonly timers: Timers; readonly ended: AbortSignal },
+  ) {
+    this.ended = ended
+    this.#request = request
+    this.#response = response
+    this.#context = context
+    this.#timers = timers
+    this.#claim = context.pools.ingests.claim(context.meter.holder)
+    request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
+    response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
+    ended.addEventListener('abort', this.#wake)
+  }
+
+  get isClientGone(): boolean {
+    const isCutOff = this.#request.destroyed && !this.#request.readableEnded
+    return this.#response.destroyed || isCutOff
+  }
+
+  /**
+   * Returns the next chunk, 'end', or 'none' if the caller has to wait. `heldBytes` is the size of the unfinished line.
+   * Errors: 'request-timeout' if a line does not end in time, 'overloaded' if the pool stays full or evicts the ingest.
+   */
+  next(state: { readonly isFull: boolean; readonly heldBytes: number }): Buffer | 'none' | 'end' {
+    if (this.#evicted !== undefined) throw this.#evicted
+    this.#claim.pin()
+    if (state.isFull || this.#response.writableNeedDrain || this.#isSlowed()) {
+      // Time spent under backpressure does not count against a line.
+      this.#stuckSinceMs = undefined
+      return 'none'
+    }
+    const chunk = this.#chunk ?? (this.#request.read() as Buffer | null)
+    if (chunk === null) {
+      if (this.#request.readableEnded) return 'end'
+      if (state.heldBytes === 0) this.#stuckSinceMs = undefined
+      else this.#checkTime(() => lineTimeout(this.#context.options.bodyTimeoutMs))
+      return 'none'
+    }
+    const { ingests } = this.#context.pools
+    if (!this.#claim.take(chunk.byteLength)) {
+      this.#chunk = chunk
+      this.#checkTime(() => ingests.overloaded())
+      ingests.onRoom(this.#wake)
+      return 'none'
+    }
+    this.#chunk = undefined
+    this.#context.meter.pay('produceBytesPerSecond', chunk.byteLength)
+    if (state.heldBytes === 0 || chunk.includes(0x0a)) this.#stuckSinceMs = undefined
+    return chunk
+  }
+
+  /** Releases lines that were acknowledged or blank. */
+  give(byteCount: number): void {
+    this.#claim.give(byteCount)
+  }
+
+  /** Resolves after any event that may let the ingest continue. */
+  async change(): Promise<void> {
+    // A stuck ingest looks again regularly, to time out, to become evictable, or to evict one that has stalled meanwhile.
+    const pauseMs = Math.min(STALLED_MS, this.#context.options.bodyTimeoutMs)
+    const timer = this.#stuckSinceMs === undefined ? undefined : this.#timers.later(this.#wake, pauseMs)
+    await new Promise<void>((resolve) => (this.#resolve = resolve))
+    timer?.cancel()
+  }
+
+  wake(): void {
+    this.#resolve?.()
+    this.#resolve = undefined
+  }
+
+  /** Releases the remaining bytes and removes the listeners. */
+  end(): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#claim.release()
+    this.#context.pools.ingests.offRoom(this.#wake)
+    for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
+    for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
+    this.ended.removeEventListener('abort', this.#wake)
+  }
+
+  /** Whether the caller has used up its limit on produced bytes. The end of the body need not wait for that. */
+  #isSlowed(): boolean {
+    if (this.#request.complete && this.#request.readableLength === 0) return false
+    this.#pause ??= this.#context.meter.pause('produceBytesPerSecond')?.then(() => {
+      this.#pause = undefined
+      this.wake()
+    })
+    return this.#pause !== undefined
+  }
+
+  #checkTime(timeout: () => SynodError): void {
+    const nowMs = this.#timers.nowMs()
+    const stuckMs = nowMs - (this.#stuckSinceMs ??= nowMs)
+    if (stuckMs >= this.#context.options.bodyTimeoutMs) throw timeout()
+    if (stuckMs < STALLED_MS) return
+    this.#claim.unpin((error) => {
+      this.#evicted = error
+      this.wake()
+    })
+  }
+}
+
+function lineTimeout(timeoutMs: number): SynodError {
+  return new SynodError('request-timeout', 'A line did not end in time.', {
+    hint:
+      `A line has ${timeoutMs} ms to end. If you sent all of it, a proxy held it back: nginx stalls a large upload ` +
+      'once receipts flow. Send it with ?receipts=false.',
+  })
+}

@@ -1,0 +1,148 @@
+import type { CommittedBatch } from '../../../services/log/port/record.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { batchLines } from './record-json.ts'
+import type { Chunk } from '../../service/read/follower.ts'
+
+/** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
+export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
+
+/** Record `index` of the batch begins at byte `starts[index]`. */
+export interface EncodedBatch {
+  readonly bytes: Buffer
+  readonly starts: Uint32Array
+}
+
+/** The budget for cached encodings. It is separate, because an encoding can be several times larger than its batch. */
+export const KEPT_BYTES_MAX = 16 * 1024 * 1024
+
+/** Evicts the oldest encodings when the budget is exceeded. */
+class EncodingBudget {
+  #kept: { readonly byteLength: number; readonly forget: () => void }[] = []
+  #head = 0
+  #bytes = 0
+
+  /** `forget` evicts the encoding. It must not reference the batch, or the batch could not be garbage collected. */
+  keep(byteLength: number, forget: () => void): void {
+    this.#kept.push({ byteLength, forget })
+    this.#bytes += byteLength
+    while (this.#bytes > KEPT_BYTES_MAX && this.#head < this.#kept.length) this.#forgetOldest()
+    if (this.#head > 1_024 && this.#head * 2 > this.#kept.length) {
+      this.#kept.splice(0, this.#head)
+      this.#head = 0
+    }
+  }
+
+  #forgetOldest(): void {
+    const oldest = this.#kept[this.#head]
+    invariant(oldest !== undefined, 'A cache over its budget is not empty.')
+    this.#kept[this.#head++] = FORGOTTEN
+    this.#bytes -= oldest.byteLength
+    oldest.forget()
+  }
+}
+
+const FORGOTTEN = { byteLength: 0, forget: () => undefined }
+const kept = new EncodingBudget()
+
+/**
+ * An encoding lives no longer than its batch. Readers at the tail hold the same batch object, so 100 subscribers cost
+ * one encoding, and their sockets share its bytes.
+ */
+const encodings = new WeakMap<CommittedBatch, Map<BatchForm, EncodedBatch>>()
+
+/** Encodes the batch on the first call and caches the result. `encode` must return the same bytes for every caller. */
+export function encodedOnce(
+  batch: CommittedBatch,
+  form: BatchForm,
+  encode: () => EncodedBatch,
+): EncodedBatch {
+  let forms = encodings.get(batch)
+  if (forms === undefined) {
+    forms = new Map()
+    encodings.set(batch, forms)
+  }
+  let encoded = forms.get(form)
+  if (encoded === undefined) {
+    encoded = encode()
+    invariant(
+      encoded.starts.length === batch.recordCount,
+      'Each record of a batch has a start in the encoding.',
+    )
+    forms.set(form, encoded)
+    const keptForms = forms
+    kept.keep(encoded.bytes.length + encoded.starts.byteLength, () => keptForms.delete(form))
+  }
+  return encoded
+}
+
+/** The bytes of the records from `fromOffset` on, without copying. */
+export function encodedFrom(batch: CommittedBatch, encoded: EncodedBatch, fromOffset: number): Buffer {
+  const index = fromOffset - batch.baseOffset
+  if (index <= 0) return encoded.bytes
+  invariant(index < batch.recordCount, 'A batch that is sent holds a record that is wanted.')
+  return encoded.bytes.subarray(encoded.starts[index])
+}
+
+/** The records from `fromOffset` on as NDJSON. */
+export function ndjsonFrom(
+  topicName: string,
+  partition: number,
+  batch: CommittedBatch,
+  fromOffset: number,
+): Buffer {
+  const encoded = encodedOnce(batch, 'lines', () => encodeLines(batchLines(topicName, partition, batch)))
+  return encodedFrom(batch, encoded, fromOffset)
+}
+
+/** Ends each line with `terminator`. */
+export function encodeLines(lines: readonly string[], terminator: '\n' | ',' = '\n'): EncodedBatch {
+  const starts = new Uint32Array(lines.length)
+  let length = 0
+  for (const [index, line] of lines.entries()) {
+    starts[index] = length
+    length += Buffer.byteLength(line) + 1
+  }
+  const bytes = Buffer.from(lines.join(terminator) + terminator)
+  invariant(bytes.length === length, 'Lines have the computed length.')
+  return { bytes, starts }
+}
+
+/** Encodings of a whole chunk: arrays of records, records within a size limit, and frames of binary sessions. */
+export type ChunkForm = 'arrays' | 'boundedRecords' | 'binaryFrame'
+
+interface Latest {
+  readonly key: string
+  readonly pieces: readonly Buffer[]
+}
+
+const latestEncodings = new WeakMap<CommittedBatch, Map<ChunkForm, Latest>>()
+
+/**
+ * Caches the latest encoding of a chunk, because subscribers at the tail all request the same one. The bytes must
+ * depend only on the first batch, the chunk's offsets and `variant`. They are shared: do not modify them.
+ */
+export function cachedEncoding(
+  chunk: Chunk,
+  form: ChunkForm,
+  variant: string,
+  encode: () => readonly Buffer[],
+): readonly Buffer[] {
+  const [first] = chunk.batches
+  if (first === undefined) return encode()
+  const key = `${chunk.fromOffset} ${chunk.nextOffset} ${variant}`
+  let forms = latestEncodings.get(first)
+  const known = forms?.get(form)
+  if (known?.key === key) return known.pieces
+  const latest = { key, pieces: encode() }
+  if (forms === undefined) {
+    forms = new Map()
+    latestEncodings.set(first, forms)
+  }
+  forms.set(form, latest)
+  const keptForms = forms
+  const byteLength = latest.pieces.reduce((sum, piece) => sum + piece.length, 0)
+  kept.keep(byteLength, () => {
+    if (keptForms.get(form) === latest) keptForms.delete(form)
+  })
+  return latest.pieces
+}

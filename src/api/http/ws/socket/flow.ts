@@ -1,0 +1,141 @@
+import type { StageTime } from '../../../../base/observability/stages.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import type { CommittedBatch } from '../../../../services/log/port/record.ts'
+import type { Chunk, TopicFollower } from '../../../service/read/follower.ts'
+import { READER_SCHEDULER } from '../../../service/read/scheduler.ts'
+import type { WebSocketConnection } from './connection.ts'
+import { creditBytesOf, granted, recordsAllowed, spent, type Credit, type CreditGrant } from '../../../service/read/credit.ts'
+
+export interface FlowOptions {
+  readonly follower: TopicFollower
+  readonly connection: WebSocketConnection
+  /** The initial credit. If undefined, only the socket limits the flow. */
+  readonly credit: Credit | undefined
+  /** Encodes records as complete frames. Called once for each chunk that is sent, in order. */
+  readonly encode: (chunk: Chunk) => readonly Buffer[]
+  /** Records the time spent on scheduling and encoding. */
+  readonly fanOut: StageTime
+}
+
+/**
+ * Moves records from the log to one subscription, limited by its credit and by the socket. It reads one chunk ahead of
+ * the credit, so that heartbeats can report lag to a subscriber without credit.
+ */
+export class Flow {
+  readonly #options: FlowOptions
+  #credit: Credit | undefined
+  /** Writes of this flow that have not left the process. */
+  #inFlightCount = 0
+  #isStopped = false
+  #wake: (() => void) | undefined
+
+  constructor(options: FlowOptions) {
+    this.#options = options
+    this.#credit = options.credit
+  }
+
+  get credit(): Credit | undefined {
+    return this.#credit
+  }
+
+  grant(grant: CreditGrant): void {
+    invariant(this.#credit !== undefined, 'Only a flow with credit receives grants.')
+    this.#credit = granted(this.#credit, grant)
+    this.#wakeUp()
+  }
+
+  /** Sends until it is stopped, the socket closes or the follower ends. Rejects with the follower's error. */
+  async run(): Promise<void> {
+    const { follower } = this.#options
+    try {
+      for (;;) {
+        const chunk = await follower.next()
+        if (chunk === undefined) return
+        for (let rest: Chunk | undefined = chunk; rest !== undefined;) {
+          const part: Chunk | undefined = await this.#allowed(rest)
+          if (part === undefined || !(await this.#send(part))) return
+          rest = part === rest ? undefined : { ...rest, fromOffset: part.nextOffset }
+        }
+      }
+    } finally {
+      this.stop()
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#options.follower.stop()
+    this.#wakeUp()
+  }
+
+  /** Waits for credit, and returns the prefix of the chunk that it covers. Returns undefined when stopped. */
+  async #allowed(chunk: Chunk): Promise<Chunk | undefined> {
+    if (this.#credit === undefined) return chunk
+    const sizesBytes = sizesOf(chunk)
+    while (!this.#isStopped) {
+      const count = recordsAllowed(this.#credit, sizesBytes, this.#inFlightCount === 0)
+      if (count === sizesBytes.length) return chunk
+      if (count > 0) return { ...chunk, nextOffset: chunk.fromOffset + count }
+      await new Promise<void>((resolve) => (this.#wake = resolve))
+    }
+    return undefined
+  }
+
+  /** Returns false if the flow was stopped or the connection is closed. */
+  async #send(chunk: Chunk): Promise<boolean> {
+    const { connection, encode } = this.#options
+    const readAtMs = performance.now()
+    const scheduled = READER_SCHEDULER.enter(chunk.byteLength, connection.account.turn)
+    if (scheduled !== undefined) await scheduled
+    const waitedMs = performance.now() - readAtMs
+    // A drain wakes all flows of the connection, and an earlier one may fill the buffer again.
+    for (let room = connection.recordRoom(); room !== undefined; room = connection.recordRoom()) {
+      if (this.#isStopped || !connection.isOpen) return false
+      await room
+    }
+    if (this.#isStopped || !connection.isOpen) return false
+    // Time spent waiting for the client does not count as fan-out time.
+    const hasRoomAtMs = performance.now()
+    if (this.#credit === undefined) {
+      connection.writeRecords(encode(chunk))
+    } else {
+      this.#credit = spent(this.#credit, sizesOf(chunk))
+      this.#inFlightCount++
+      // A client may return the credit for each record.
+      connection.pace.expect(chunk.nextOffset - chunk.fromOffset)
+      connection.writeRecords(encode(chunk), () => {
+        this.#inFlightCount--
+        if (this.#inFlightCount === 0) this.#wakeUp()
+      })
+    }
+    this.#options.fanOut(waitedMs + performance.now() - hasRoomAtMs)
+    const room = connection.room()
+    if (room !== undefined) await room
+    return !this.#isStopped
+  }
+
+  #wakeUp(): void {
+    const wake = this.#wake
+    this.#wake = undefined
+    wake?.()
+  }
+}
+
+const sizes = new WeakMap<CommittedBatch, readonly number[]>()
+
+/** The byte credit that each record costs. Computed once per batch for all readers. */
+function sizesOf({ batches, fromOffset, nextOffset }: Chunk): readonly number[] {
+  const [first] = batches
+  const isOneWhole = batches.length === 1 && first?.recordCount === nextOffset - fromOffset
+  if (first !== undefined && isOneWhole) return sizesOfBatch(first)
+  return batches.flatMap((batch) => {
+    const end = nextOffset - batch.baseOffset
+    return end <= 0 ? [] : sizesOfBatch(batch).slice(Math.max(0, fromOffset - batch.baseOffset), end)
+  })
+}
+
+function sizesOfBatch(batch: CommittedBatch): readonly number[] {
+  let known = sizes.get(batch)
+  if (known === undefined) sizes.set(batch, (known = batch.records.map(creditBytesOf)))
+  return known
+}

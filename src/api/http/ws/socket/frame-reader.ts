@@ -1,0 +1,119 @@
+import type { Socket } from 'node:net'
+import type { WebSocket } from 'ws'
+import { invariant } from '../../../../base/invariant.ts'
+
+const CLOSE_OPCODE = 0x8
+const FIN = 0x80
+const MASK_BYTES = 4
+/** When a socket ends while frames wait, this many still count, such as a worker's last acks and its close frame. */
+const LAST_FRAMES_MAX = 64
+
+export interface FrameReaderOptions {
+  /** While this is true, frames wait. Call `pump` when it has changed. */
+  readonly isHolding: () => boolean
+  /** `ws` has handled one frame. */
+  readonly onFrame: () => void
+}
+
+/**
+ * Passes a client's bytes to `ws` one frame at a time. By itself, `ws` parses all that one read returns even if it is paused.
+ * That can be 10,000 frames, so a thousand sockets could block the broker for ten seconds.
+ */
+export class FrameReader {
+  readonly #options: FrameReaderOptions
+  readonly #parse: (bytes: Buffer) => void
+  /** What has arrived, and has not been passed on. The socket is paused meanwhile, so this is one read. */
+  #unread: Buffer | undefined
+  /** The current frame's header so far, without its mask. */
+  readonly #header: number[] = []
+  /** The rest of the current frame. Undefined until its header is complete. */
+  #leftBytes: number | undefined
+  /** `ws` holds fragments of a message. */
+  #isFragmented = false
+  #isOver = false
+
+  /** Call it right after the upgrade, when the socket's latest `data` listener is that of `ws`. */
+  constructor(webSocket: WebSocket, socket: Socket, options: FrameReaderOptions) {
+    this.#options = options
+    const parse = socket.listeners('data').at(-1) as ((bytes: Buffer) => void) | undefined
+    invariant(parse !== undefined, '`ws` listens to its socket.')
+    this.#parse = parse.bind(socket)
+    const receive = (chunk: Buffer): void => {
+      this.#add(chunk)
+      this.pump()
+    }
+    socket.off('data', parse).on('data', receive)
+    const end = (): void => {
+      socket.off('data', receive)
+      // `ws` would parse what a paused socket has buffered, and skip the frames that wait here.
+      const buffered =
+        socket.readableLength === 0 ? null : (socket.read(socket.readableLength) as Buffer | null)
+      if (buffered !== null) this.#add(buffered)
+      for (let count = 0; count < LAST_FRAMES_MAX && this.#unread !== undefined; count++)
+        this.#passFrame(this.#unread)
+      this.#stop()
+    }
+    socket.prependListener('end', end).prependListener('close', end)
+    webSocket.on('error', () => this.#stop())
+  }
+
+  /** Neither this reader nor `ws` holds a part of a message. */
+  get isEmpty(): boolean {
+    return this.#unread === undefined && this.#header.length === 0 && !this.#isFragmented
+  }
+
+  pump(): void {
+    while (this.#unread !== undefined && !this.#options.isHolding()) this.#passFrame(this.#unread)
+  }
+
+  #add(chunk: Buffer): void {
+    if (!this.#isOver)
+      this.#unread = this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk])
+  }
+
+  #stop(): void {
+    this.#isOver = true
+    this.#unread = undefined
+  }
+
+  /** Passes on the rest of the current frame, or as much of it as has arrived. */
+  #passFrame(bytes: Buffer): void {
+    let end = 0
+    while (this.#leftBytes === undefined && end < bytes.length) {
+      this.#header.push(bytes[end++]!)
+      this.#leftBytes = bytesAfter(this.#header)
+    }
+    if (this.#leftBytes !== undefined) {
+      const count = Math.min(this.#leftBytes, bytes.length - end)
+      this.#leftBytes -= count
+      end += count
+    }
+    this.#unread = end === bytes.length ? undefined : bytes.subarray(end)
+    const piece = end === bytes.length ? bytes : bytes.subarray(0, end)
+    const [opcode, isFinal] = [this.#header[0]! & 0x0f, (this.#header[0]! & FIN) !== 0]
+    this.#parse(this.#leftBytes === 0 && isFinal ? piece : detached(piece))
+    if (this.#leftBytes !== 0) return
+    if (opcode === CLOSE_OPCODE) return this.#stop()
+    if (opcode < CLOSE_OPCODE) this.#isFragmented = !isFinal
+    this.#header.length = 0
+    this.#leftBytes = undefined
+    this.#options.onFrame()
+  }
+}
+
+/** `ws` keeps the pieces of an unfinished message. A view of one byte would keep a whole socket read in memory. */
+function detached(piece: Buffer): Buffer {
+  if (piece.byteLength === piece.buffer.byteLength) return piece
+  const copy = Buffer.allocUnsafeSlow(piece.byteLength)
+  copy.set(piece)
+  return copy
+}
+
+/** The bytes of a frame after this header, or undefined if it is incomplete (RFC 6455, 5.2). `ws` rejects invalid ones. */
+function bytesAfter(header: readonly number[]): number | undefined {
+  if (header.length < 2) return undefined
+  const short = header[1]! & 0x7f
+  if (short < 126) return MASK_BYTES + short
+  if (header.length < (short === 126 ? 4 : 10)) return undefined
+  return MASK_BYTES + header.slice(2).reduce((length, byte) => length * 256 + byte, 0)
+}

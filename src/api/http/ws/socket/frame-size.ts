@@ -1,0 +1,49 @@
+import type { StoredRecord } from '../../../../services/log/port/record.ts'
+import { draftBytes } from '../../records/record-draft.ts'
+import { recordsOf, type Chunk } from '../../../service/read/follower.ts'
+
+/** The largest message that the broker sends. One record of 1 MiB fits even if JSON escapes each of its bytes. */
+export const SERVER_FRAME_BYTES_MAX = 8 * 1024 * 1024
+/** The smallest limit that a subscriber may ask for. A reference to a record fits, with the longest topic name. */
+export const FRAME_LIMIT_BYTES_MIN = 1024
+
+/** JSON writes a control character as six bytes. */
+const ESCAPED_BYTES = 6
+/** Topic name, position, timestamp, field names, and the punctuation of 64 headers. */
+const RECORD_ENVELOPE_BYTES = 1024
+/** Leaves room for the subscription's name and the cursor. */
+const RECORDS_BYTES_MAX = SERVER_FRAME_BYTES_MAX - 16 * 1024
+
+/** Splits a chunk into parts that each fit one `records` frame. Assumes the worst case to avoid encoding twice. */
+export function frameSizedParts(chunk: Chunk): readonly Chunk[] {
+  if (worstCaseBytes(chunk.byteLength, chunk.nextOffset - chunk.fromOffset) <= RECORDS_BYTES_MAX)
+    return [chunk]
+  return frameSizedSlices(recordsOf(chunk).map((record) => ({ record }))).map((slice) => {
+    const fromOffset = slice[0]!.record.offset
+    return { ...chunk, fromOffset, nextOffset: fromOffset + slice.length }
+  })
+}
+
+/** Splits records into slices of at most `countMax` that each fit one `records` frame. */
+export function frameSizedSlices<Item extends { readonly record: StoredRecord }>(
+  items: readonly Item[],
+  countMax = Infinity,
+): Item[][] {
+  const slices: Item[][] = []
+  let slice: Item[] = []
+  let bytesLeft = 0
+  for (const item of items) {
+    const bytes = worstCaseBytes(draftBytes(item.record) + (item.record.contentType?.length ?? 0), 1)
+    if (bytes > bytesLeft || slice.length === countMax) {
+      slices.push((slice = []))
+      bytesLeft = RECORDS_BYTES_MAX
+    }
+    slice.push(item)
+    bytesLeft -= bytes
+  }
+  return slices
+}
+
+function worstCaseBytes(storedBytes: number, recordCount: number): number {
+  return storedBytes * ESCAPED_BYTES + recordCount * RECORD_ENVELOPE_BYTES
+}

@@ -1,0 +1,298 @@
+import { randomBytes } from 'node:crypto'
+import {
+  claimOf,
+  type Assignment,
+  type PartitionClaim,
+  type GroupMember,
+  type MemberCommit,
+  type MemberListener,
+} from '../../../services/groups/port/groups.ts'
+import type { LeaseTerms } from '../../../services/groups/port/settings.ts'
+import type { RecordId } from '../../../services/groups/port/status.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { AssignmentReader, type ReadPosition } from './assignment-reader.ts'
+import type { Ack, Acked, Consumer, ConsumerContext, Ending, FencedPartition } from '../../http/ws/groups/consumer.ts'
+import type { Outbox } from './worker.ts'
+
+const GENERATED_PREFIX = '_'
+/** The record that a client was working on is near its last ack, however many it has buffered. */
+const SUSPECTS_MAX = 50
+
+interface OwnedPartition extends ReadPosition {
+  /** `released` is final, even while the release is still on its way to the coordinator. */
+  state: 'reading' | 'revoking' | 'released'
+  /** The highest durable position. */
+  ackedOffset: number
+  /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
+  gap: { readonly fromOffset: number; readonly logStart: number } | undefined
+}
+
+/** A member of an ordered group: tracks its partitions, and turns the client's acks into commits. */
+export class OrderedConsumer implements Consumer, MemberListener {
+  readonly member: string
+  readonly #context: ConsumerContext
+  readonly #reader: AssignmentReader<OwnedPartition>
+  readonly #owned = new Map<number, OwnedPartition>()
+  /** The partitions whose next records may be killing the members. */
+  readonly #suspects = new Set<OwnedPartition>()
+  readonly #isResumed: boolean
+  #membership: GroupMember | undefined
+  #isPaused = false
+  #pausedByClient: ReadonlySet<number> = new Set()
+  #isDraining = false
+  #isSilent = false
+  /** A client that never learned its generated id cannot rejoin under it. */
+  #canRejoin: boolean
+
+  constructor(
+    context: ConsumerContext,
+    outbox: Outbox,
+    { member, isResumed }: { readonly member: string | undefined; readonly isResumed: boolean },
+  ) {
+    this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
+    this.#canRejoin = member !== undefined
+    this.#context = context
+    this.#isResumed = isResumed
+    this.#reader = new AssignmentReader<OwnedPartition>(context, outbox, {
+      onTrimmed: (owned, fromOffset) => this.#skipped(owned, fromOffset),
+      recordsMax: () => this.#recordsMax(),
+    })
+  }
+
+  progress(): { highWatermark: number; lag: number } {
+    const sums = { highWatermark: 0, lag: 0 }
+    for (const owned of this.#owned.values()) {
+      const highWatermark = this.#reader.highWatermarkOf(owned)
+      sums.highWatermark += highWatermark
+      sums.lag += highWatermark - owned.sentOffset
+    }
+    return sums
+  }
+
+  async join(): Promise<void> {
+    const { gateway, group } = this.#context
+    this.#membership = await gateway.ports.groups.join(group, this.member, this, this.#isResumed)
+  }
+
+  start(): void {
+    this.#canRejoin = true
+    this.#membership?.start()
+  }
+
+  drain(): void {
+    this.#isDraining = true
+    this.#membership?.drain()
+  }
+
+  pause(partitions: readonly number[]): void {
+    this.#pausedByClient = new Set(partitions)
+    this.#updateReader()
+  }
+
+  tick(): void {
+    const wasSilent = this.#isSilent
+    this.#isSilent = this.silentMs() >= this.#context.leaseMs() / 2
+    if (this.#isSilent && !wasSilent) this.#reportSilence()
+  }
+
+  async ack(ack: Ack): Promise<Acked> {
+    const lost: RecordId[] = []
+    const accepted: RecordId[] = []
+    /** Adds the current fence to an item, or drops it if the client has no claim to the record at `offset`. */
+    const fenced = <Item extends FencedPartition>(item: Item, offset: number): (Item & PartitionClaim)[] => {
+      const record = { partition: item.partition, offset }
+      const owned = this.#find(item)
+      // An ack without a fence may date from before a seek. It must not commit records that were not sent since.
+      if (owned === undefined || (item.fence === undefined && offset >= owned.sentOffset)) {
+        lost.push(record)
+        return []
+      }
+      accepted.push(record)
+      return [{ ...item, fence: owned.assignment.fence }]
+    }
+    const positions = (ack.positions ?? []).flatMap((each) =>
+      each.nextOffset === 0 ? [] : fenced(each, each.nextOffset - 1),
+    )
+    const failed = (ack.failed ?? []).flatMap((each) => fenced(each, each.offset))
+    const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
+    const extend = ack.extend === true ? this.#claimsIn('revoking') : []
+    if (accepted.length + release.length + extend.length === 0) return { lost }
+
+    const isProgress = positions.some((position) => {
+      const owned = this.#find(position)!
+      return position.nextOffset > owned.ackedOffset && position.nextOffset <= owned.sentOffset
+    })
+    if (!isProgress || failed.length + release.length + extend.length > 0) this.#context.payWrite()
+    this.#setState(release, 'released')
+    const stale = await this.#commit({ positions, failed, release, ...(extend.length > 0 && { extend }) })
+    return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
+  }
+
+  async end(how: Ending): Promise<void> {
+    const hasLeft = how !== 'detach' && (this.#isDraining || this.member.startsWith(GENERATED_PREFIX))
+    if (how === 'detach' && !this.#context.gateway.closing.aborted) this.#reportSilence()
+    this.#owned.clear()
+    await this.#membership?.end(hasLeft || !this.#canRejoin ? 'leave' : 'detach')
+  }
+
+  silentMs(): number {
+    return this.#context.silentMs()
+  }
+
+  leasedCount(): number {
+    let count = 0
+    for (const owned of this.#owned.values()) count += unackedCount(owned)
+    return count
+  }
+
+  assigned(assignments: readonly Assignment[]): void {
+    for (const assignment of assignments) {
+      if (this.#find(assignment) !== undefined) continue
+      const { partition, nextOffset, isolateBelow = 0 } = assignment
+      const owned: OwnedPartition = {
+        assignment,
+        state: 'reading',
+        sentOffset: nextOffset,
+        ackedOffset: nextOffset,
+        gap: undefined,
+      }
+      this.#owned.set(partition, owned)
+      if (nextOffset < isolateBelow) this.#suspects.add(owned)
+    }
+    const partitions = assignments.map(({ partition, fence, nextOffset, attempt, source }) => ({
+      partition,
+      fence,
+      nextOffset,
+      attempt,
+      source,
+    }))
+    this.#context.report({ type: 'assigned', partitions })
+    this.#setState(assignments, 'reading')
+  }
+
+  revoking(claims: readonly PartitionClaim[], inMs: number): void {
+    this.#setState(claims, 'revoking')
+    this.#context.report({
+      type: 'revoking',
+      partitions: claims.map(claimOf),
+      inMs,
+    })
+    this.#advance(claims)
+  }
+
+  revoked(claims: readonly PartitionClaim[], reason: Parameters<MemberListener['revoked']>[1]): void {
+    this.#setState(claims, 'released')
+    for (const { assignment } of this.#findAll(claims)) this.#owned.delete(assignment.partition)
+    this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
+  }
+
+  configured({ paused, ...terms }: LeaseTerms & { readonly paused: boolean }): void {
+    this.#isPaused = paused
+    this.#updateReader()
+    this.#context.setTerms(terms)
+  }
+
+  ended(error: Error): void {
+    this.#context.fail(error)
+  }
+
+  #find({ partition, fence }: FencedPartition): OwnedPartition | undefined {
+    const owned = this.#owned.get(partition)
+    return fence === undefined || fence === owned?.assignment.fence ? owned : undefined
+  }
+
+  #findAll(claims: readonly FencedPartition[]): OwnedPartition[] {
+    return claims.flatMap((claim) => this.#find(claim) ?? [])
+  }
+
+  #setState(claims: readonly PartitionClaim[], state: OwnedPartition['state']): void {
+    const changed = this.#findAll(claims).filter((owned) => owned.state !== 'released')
+    for (const owned of changed) owned.state = state
+    if (changed.length > 0) this.#updateReader()
+  }
+
+  #updateReader(): void {
+    const isRead = ({ state, assignment }: OwnedPartition) =>
+      !this.#isPaused && state === 'reading' && !this.#pausedByClient.has(assignment.partition)
+    this.#reader.read([...this.#owned.values()].filter(isRead))
+  }
+
+  #claimsIn(state: OwnedPartition['state']): PartitionClaim[] {
+    return [...this.#owned.values()]
+      .filter((owned) => owned.state === state)
+      .map(({ assignment }) => claimOf(assignment))
+  }
+
+  /** While the member has a suspect, it gets one record at a time. If it then falls silent, the cause is known. */
+  #recordsMax(): number {
+    for (const owned of this.#suspects)
+      if (owned.state === 'released' || owned.ackedOffset >= owned.assignment.isolateBelow!)
+        this.#suspects.delete(owned)
+    return this.#suspects.size === 0 ? Infinity : Number(this.leasedCount() === 0)
+  }
+
+  /** With automatic acks, the unacknowledged records are those that the client has not even received. */
+  #reportSilence(): void {
+    if (this.#context.isAutoAck) return
+    const isAlone = this.leasedCount() === 1
+    const silent = [...this.#owned.values()]
+      .filter((owned) => unackedCount(owned) > 0)
+      .map(({ assignment, sentOffset, ackedOffset }) => ({
+        ...claimOf(assignment),
+        endOffset: Math.min(sentOffset, ackedOffset + SUSPECTS_MAX),
+        isAlone,
+      }))
+    // Without this report, the attempt is only not counted.
+    void this.#membership?.commit({ silent }).catch(() => undefined)
+  }
+
+  #skipped(owned: OwnedPartition, fromOffset: number): void {
+    const { assignment, sentOffset: logStart, gap } = owned
+    owned.gap = { fromOffset: gap?.logStart === fromOffset ? gap.fromOffset : fromOffset, logStart }
+    const resumeFrom = [{ partition: assignment.partition, nextOffset: logStart }]
+    this.#context.report({
+      type: 'reset',
+      epoch: 0,
+      reason: 'offset-trimmed',
+      lost: logStart - fromOffset,
+      resumeFrom,
+    })
+    this.#advance([assignment])
+  }
+
+  async #commit(commit: MemberCommit): Promise<readonly number[]> {
+    invariant(this.#membership !== undefined, 'Only a member that has joined owns partitions.')
+    const positions = (commit.positions ?? []).map((position) => {
+      const gap = this.#find(position)?.gap
+      return gap !== undefined && position.nextOffset >= gap.logStart
+        ? { ...position, logStart: gap.logStart }
+        : position
+    })
+    const stale = await this.#membership.commit({ ...commit, positions })
+    for (const position of positions) {
+      const owned = this.#find(position)
+      if (owned !== undefined) owned.ackedOffset = Math.max(owned.ackedOffset, position.nextOffset)
+    }
+    this.#advance(positions)
+    return stale
+  }
+
+  /** Takes the steps that only waited for earlier records to be acknowledged. */
+  #advance(claims: readonly PartitionClaim[]): void {
+    const { isAutoAck, fail } = this.#context
+    const release: PartitionClaim[] = []
+    for (const owned of this.#findAll(claims)) {
+      const { assignment, state, gap, ackedOffset, sentOffset } = owned
+      if (gap !== undefined && ackedOffset >= gap.fromOffset) {
+        this.#commit({ positions: [{ ...claimOf(assignment), nextOffset: gap.logStart }] }).catch(fail)
+        owned.gap = undefined
+      } else if (isAutoAck && state === 'revoking' && ackedOffset >= sentOffset) release.push(assignment)
+    }
+    if (release.length > 0) this.ack({ release }).catch(fail)
+  }
+}
+
+function unackedCount({ sentOffset, ackedOffset, gap }: OwnedPartition): number {
+  const skipped = gap === undefined ? 0 : gap.logStart - gap.fromOffset
+  return Math.max(0, sentOffset - ackedOffset - skipped)
+}

@@ -1,0 +1,226 @@
+import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
+import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
+import type { RecordId } from '../../../services/groups/port/status.ts'
+import { READER_SCHEDULER, whileReserving } from '../read/scheduler.ts'
+import { recordIdText } from '../../http/records/group-fields.ts'
+import { creditBytesOf, type Credit } from '../read/credit.ts'
+import type { Ack, Acked, Consumer, ConsumerContext, Ending } from '../../http/ws/groups/consumer.ts'
+import { HeldDeliveries } from './held-deliveries.ts'
+import { idOf, type Outbox } from './worker.ts'
+import { retryCall } from '../../http/ws/groups/retry-call.ts'
+import { Settlements } from './settlements.ts'
+
+/** An idle worker costs only this pending fetch. */
+const WAIT_MS = 20_000
+const FETCH_BYTES_MAX = 256 * 1024
+/** Bounds the memory for a client that grants credit and never acknowledges. It leaves half of the default `openMax` to others. */
+const HELD_RECORDS_MAX = 5_000
+
+/** Fetches records from a queue as far as the credit allows, and settles their deliveries. */
+export class QueueConsumer implements Consumer {
+  readonly member = undefined
+  readonly #context: ConsumerContext
+  readonly #outbox: Outbox
+  readonly #worker: string | undefined
+  readonly #held = new HeldDeliveries()
+  readonly #settlements: Settlements
+  /** The latest delivery of a record that is suspected of crashing its workers. */
+  #isolated: string | undefined
+  #extendingAll: Promise<Acked> | undefined
+  #meanRecordBytes = 0
+  #running: Promise<void> | undefined
+  /** Cancels the waiting fetch. It is replaced only after it was used. */
+  #fetching = new AbortController()
+
+  constructor(context: ConsumerContext, outbox: Outbox, worker: string | undefined) {
+    this.#context = context
+    this.#outbox = outbox
+    this.#worker = worker
+    outbox.signal.addEventListener('abort', () => this.#fetching.abort())
+    const { gateway, group } = context
+    this.#settlements = new Settlements((settlement) =>
+      retryCall(context, () => gateway.ports.groups.settle(group, settlement)),
+    )
+  }
+
+  /** A worker has no partitions of its own. */
+  progress(): { highWatermark: number; lag: number } {
+    return { highWatermark: 0, lag: 0 }
+  }
+
+  start(): void {
+    this.#running = this.#run().catch((error: unknown) => {
+      // After a stop, the subscription must still take acks.
+      if (this.#outbox.isOpen) this.#context.fail(error)
+    })
+  }
+
+  tick(): void {
+    const { timers, isAutoAck, leaseMs, fail } = this.#context
+    const nowMs = timers.nowMs()
+    // A late ack still counts if no other worker has the record, so remember a delivery for one more lease.
+    this.#held.removeExpired(nowMs - leaseMs())
+    this.#outbox.wake()
+    // Otherwise the client's own records would come back to it when they expire, and its late acks would not count.
+    if (!this.#isClientAlive()) return this.#fetching.abort()
+    if (!isAutoAck) return
+    // A client with automatic acks cannot extend the records that it has not read yet.
+    if (this.#held.all().some(({ expiresAtMs }) => expiresAtMs - nowMs < leaseMs() / 2))
+      this.#extendAll().catch(fail)
+  }
+
+  async ack(ack: Ack): Promise<Acked> {
+    const { delivery, done, failed, released, delayMs, extend } = ack
+    if (delivery !== undefined) return this.#settle({ delivery, done, failed, released, delayMs, extend })
+    const byDelivery = <Id extends RecordId>(records: readonly Id[] = []) =>
+      groupBy(records, (record) => this.#held.deliveryOf(record))
+    const [acks, nacks, releases] = [byDelivery(done), byDelivery(failed), byDelivery(released)]
+    const results = [...byDelivery(recordsOf(ack))].map(async ([held, records]) =>
+      held === undefined
+        ? { lost: records }
+        : this.#settle({
+            delivery: held,
+            done: acks.get(held),
+            failed: nacks.get(held),
+            released: releases.get(held),
+            delayMs,
+          }),
+    )
+    return combined(extend === true ? [...results, this.#extendAll()] : results)
+  }
+
+  async end(how: Ending): Promise<void> {
+    // Only this socket's pongs can acknowledge automatically, so those leases are of no more use.
+    const held = how === 'detach' && !this.#context.isAutoAck ? [] : this.#held.all()
+    const isBlameless = how === 'release' || (how === 'detach' && this.#context.gateway.closing.aborted)
+    const rest = { as: isBlameless ? 'released' : 'abandoned' } as const
+    await Promise.all([
+      this.#running,
+      ...held.map(({ delivery }) => this.#settlements.addAlone({ delivery, rest })),
+    ])
+  }
+
+  async #run(): Promise<void> {
+    for (;;) {
+      const allowance = await this.#outbox.allowance(() => this.#mayFetch())
+      if (allowance === undefined || !this.#outbox.isOpen) return
+      if (this.#fetching.signal.aborted) this.#fetching = new AbortController()
+      const { signal } = this.#fetching
+      const fetched = await this.#fetch(allowance, signal).catch((error: unknown) => {
+        if (!signal.aborted) throw error
+      })
+      if (fetched !== undefined) await this.#deliver(fetched)
+    }
+  }
+
+  #mayFetch(): boolean {
+    // If two suspects shared a worker, the harmless one would be parked along with the one that crashes it.
+    const isolated = this.#isolated === undefined ? undefined : this.#held.get(this.#isolated)
+    if (isolated !== undefined && isolated.expiresAtMs > this.#context.timers.nowMs()) return false
+    return this.#held.recordCount < HELD_RECORDS_MAX && this.#isClientAlive()
+  }
+
+  #isClientAlive(): boolean {
+    return this.#context.silentMs() < this.#context.leaseMs() / 3
+  }
+
+  #fetch({ records, bytes }: Credit, signal: AbortSignal): Promise<Fetched> {
+    const { gateway, group, account } = this.#context
+    const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
+    // Records that do not fit must be released again, which costs a log entry.
+    const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
+    const request = {
+      mode: 'queue',
+      worker: this.#worker,
+      limit: Math.min(
+        records,
+        fitting,
+        GROUP_LIMITS.recordsPerDelivery,
+        HELD_RECORDS_MAX - this.#held.recordCount,
+      ),
+      bytesMax,
+      waitMs: WAIT_MS,
+      signal,
+    } as const
+    const fetch = () =>
+      whileReserving(account, (reserve) => gateway.ports.groups.fetch(group, { ...request, reserve }))
+    return retryCall(this.#context, fetch, signal)
+  }
+
+  async #deliver({ delivery, records, leaseMs, terms, isIsolated }: Fetched): Promise<void> {
+    if (delivery === undefined) return
+    const { timers, account } = this.#context
+    const expiresAtMs = timers.nowMs() + leaseMs
+    const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
+    this.#meanRecordBytes = bytes / records.length
+    account.hold(records, bytes)
+    await READER_SCHEDULER.enter(bytes, account.turn)
+    account.drop(records)
+    if (!this.#outbox.isOpen || !this.#isClientAlive()) {
+      await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
+      return
+    }
+    if (terms !== undefined) this.#context.setTerms(terms)
+    this.#held.add(delivery, records.map(idOf), expiresAtMs)
+    if (isIsolated) this.#isolated = delivery
+    const leftMs = Math.max(0, Math.floor(expiresAtMs - timers.nowMs()))
+    // Each partition has its own source.
+    for (const [source, ofPartition] of groupBy(records, (record) => record.source))
+      this.#outbox.send(ofPartition, { source, delivery, leaseMs: leftMs })
+  }
+
+  async #settle(settlement: Settlement): Promise<Acked> {
+    const { delivery, extend } = settlement
+    const named = recordsOf(settlement)
+    const isHeld = this.#held.remove(delivery, named)
+    const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
+    if (!isProgress) this.#context.payWrite()
+    const { lost, leaseMs, terms } = await (isHeld && (settlement.released?.length ?? 0) === 0
+      ? this.#settlements.add(settlement)
+      : this.#settlements.addAlone(settlement))
+    if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
+    // A busy worker gets no delivery that would tell it of a new time limit.
+    if (terms !== undefined) this.#context.setTerms(terms)
+    const held = this.#held.get(delivery)
+    if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#context.timers.nowMs() + leaseMs
+    return { lost, leaseMs }
+  }
+
+  /** Concurrent calls share their requests, because one small frame can cause thousands of them. */
+  #extendAll(): Promise<Acked> {
+    this.#extendingAll ??= combined(
+      this.#held.all().map(({ delivery }) => this.#settle({ delivery, extend: true })),
+    ).finally(() => (this.#extendingAll = undefined))
+    return this.#extendingAll
+  }
+}
+
+function recordsOf({ done = [], failed = [], released = [] }: Ack): RecordId[] {
+  return [...done, ...failed, ...released]
+}
+
+function intersection(left: readonly RecordId[], right: readonly RecordId[]): RecordId[] {
+  const texts = new Set(right.map(recordIdText))
+  return left.filter((record) => texts.has(recordIdText(record)))
+}
+
+async function combined(pending: readonly Promise<Acked>[]): Promise<Acked> {
+  const results = await Promise.all(pending)
+  const leases = results.flatMap(({ leaseMs }) => leaseMs ?? [])
+  return {
+    lost: results.flatMap(({ lost }) => lost),
+    leaseMs: leases.length === 0 ? undefined : Math.min(...leases),
+  }
+}
+
+/** Node 20 lacks `Map.groupBy`. */
+function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    const group = groups.get(key)
+    if (group === undefined) groups.set(key, [item])
+    else group.push(item)
+  }
+  return groups
+}

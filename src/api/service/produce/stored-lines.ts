@@ -1,0 +1,167 @@
+import { SynodError } from '../../../base/errors.ts'
+import type {
+  CommittedBatch,
+  RecordDraft,
+  StoredRecord,
+  TextOrBytes,
+} from '../../../services/log/port/record.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Freshness, Log, ReadResult } from '../../../services/log/port/log.ts'
+import { retryFor } from '../log-reads.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+
+/** Records scanned in each backward step. */
+const STEP_RECORDS = 10_000
+/** Small, since each partition of an ingest may hold one such page. */
+const PAGE_BYTES_MAX = 256 * 1024
+/** The scan must see every acknowledged record. */
+const FRESHNESS: Freshness = { consistency: 'linearizable' }
+
+export interface StoredLinesParts {
+  readonly log: Log
+  readonly timers: Timers
+  readonly retryForMs: number
+  readonly topic: Topic
+  readonly partition: number
+  readonly producerId: string
+}
+
+/** A batch of this producer. */
+interface OwnBatch {
+  readonly batch: CommittedBatch
+  readonly firstSeq: number
+}
+
+/**
+ * Finds a producer's stored records in one partition by sequence number. The log remembers offsets only for a
+ * producer's last few batches. So the first lookup scans backward from the end, and later lookups read forward.
+ */
+export class StoredLines {
+  readonly #parts: StoredLinesParts
+  #current: OwnBatch | undefined
+  /** Batches after the current one that are already read. */
+  #page: readonly CommittedBatch[] = []
+  #nextOffset = 0
+
+  constructor(parts: StoredLinesParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Returns the record, or undefined if it has been trimmed. `seq` must be stored, and must not decrease between calls.
+   * Errors: those of `Log.read`, after retrying for `retryForMs`.
+   */
+  async find(seq: number): Promise<StoredRecord | undefined> {
+    for (;;) {
+      const current = this.#current
+      if (current !== undefined) {
+        if (seq < current.firstSeq) return undefined
+        if (seq < current.firstSeq + current.batch.recordCount)
+          return current.batch.records[seq - current.firstSeq]
+      }
+      const next = current === undefined ? await this.#locate(seq) : await this.#following()
+      if (next === undefined) return undefined
+      this.#current = next
+    }
+  }
+
+  /** The last batch that begins at or below `seq`, or else the producer's oldest remaining batch. */
+  async #locate(seq: number): Promise<OwnBatch | undefined> {
+    const { log, topic, partition } = this.#parts
+    const ask = (kind: 'earliest' | 'latest') =>
+      this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
+    const logStart = await ask('earliest')
+    let endOffset = await ask('latest')
+    let found: OwnBatch | undefined
+    while (endOffset > logStart && (found === undefined || found.firstSeq > seq)) {
+      const fromOffset = Math.max(logStart, endOffset - STEP_RECORDS)
+      found = (await this.#best(seq, fromOffset, endOffset)) ?? found
+      endOffset = fromOffset
+    }
+    this.#page = []
+    if (found !== undefined) this.#nextOffset = found.batch.baseOffset + found.batch.recordCount
+    return found
+  }
+
+  async #best(seq: number, fromOffset: number, endOffset: number): Promise<OwnBatch | undefined> {
+    let best: OwnBatch | undefined
+    for (let offset = fromOffset; offset < endOffset;) {
+      const batches = await this.#read(offset)
+      if (batches.length === 0) break
+      for (const batch of batches) {
+        const own = this.#ownOf(batch)
+        if (own !== undefined && (best === undefined || own.firstSeq <= seq)) best = own
+        offset = batch.baseOffset + batch.recordCount
+      }
+    }
+    return best
+  }
+
+  async #following(): Promise<OwnBatch | undefined> {
+    for (;;) {
+      if (this.#page.length === 0) this.#page = await this.#read(this.#nextOffset)
+      const [batch, ...rest] = this.#page
+      if (batch === undefined) return undefined
+      this.#page = rest
+      this.#nextOffset = batch.baseOffset + batch.recordCount
+      const own = this.#ownOf(batch)
+      if (own !== undefined) return own
+    }
+  }
+
+  /** Reads from the offset, or from the log start if the offset has been trimmed. */
+  async #read(fromOffset: number): Promise<readonly CommittedBatch[]> {
+    const { log, topic, partition } = this.#parts
+    const read = (offset: number): Promise<ReadResult> =>
+      this.#retrying(() =>
+        log.read({
+          topic,
+          partition,
+          fromOffset: offset,
+          recordsMax: STEP_RECORDS,
+          bytesMax: PAGE_BYTES_MAX,
+          waitMs: 0,
+          signal: undefined,
+          freshness: FRESHNESS,
+        }),
+      )
+    try {
+      return (await read(fromOffset)).batches
+    } catch (error) {
+      const logStart = error instanceof SynodError ? error.facts['logStart'] : undefined
+      if (typeof logStart !== 'number' || logStart <= fromOffset) throw error
+      return (await read(logStart)).batches
+    }
+  }
+
+  #retrying<T>(attempt: () => Promise<T>): Promise<T> {
+    return retryFor(this.#parts.retryForMs, this.#parts.timers, attempt)
+  }
+
+  #ownOf(batch: CommittedBatch): OwnBatch | undefined {
+    const { idempotency } = batch
+    if (idempotency?.kind !== 'producer' || idempotency.id !== this.#parts.producerId) return undefined
+    return { batch, firstSeq: idempotency.seq }
+  }
+}
+
+/** Whether the draft would be stored as this record. A draft without a timestamp matches any time. */
+export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean {
+  return (
+    draft.form === stored.form &&
+    hexOf(draft.key) === hexOf(stored.key) &&
+    draft.contentType === stored.contentType &&
+    (draft.timestampMs === undefined || draft.timestampMs === stored.timestampMs) &&
+    Buffer.compare(draft.value, stored.value) === 0 &&
+    comparableHeaders(draft) === comparableHeaders(stored)
+  )
+}
+
+/** Ignores the case of names, as the log does when it detects duplicates. */
+function comparableHeaders({ headers }: RecordDraft): string {
+  return headers.map(([name, value]) => `${name.toLowerCase()}=${hexOf(value)}`).join()
+}
+
+function hexOf(field: TextOrBytes | undefined): string | undefined {
+  return field === undefined ? undefined : Buffer.from(field).toString('hex')
+}

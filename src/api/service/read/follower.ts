@@ -1,0 +1,366 @@
+import { setMaxListeners } from 'node:events'
+import type { Claim } from '../../../base/pools/pool.ts'
+import type { ConnectionAccount } from '../shared/connection-account.ts'
+import type { Log, ReadResult } from '../../../services/log/port/log.ts'
+import type { Topics } from '../../../services/metadata/port/topics.ts'
+import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { isTransient, SynodError } from '../../../base/errors.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
+import { retryDelayMs } from '../log-reads.ts'
+import type { Timer, Timers } from '../../../base/time/clock.ts'
+
+/** How long a read waits at the end of a partition. An idle reader costs only this pending read. */
+const WAIT_MS = 20_000
+/** An empty result that arrives sooner than this did not wait. Pause before the next read to avoid a busy loop. */
+const EARLY_MS = 1_000
+/** Concurrent reads of partitions that are behind. */
+const CATCH_UP_READS_MAX = 4
+const RECORDS_MAX = 10_000
+/** A reader's place covers a chunk of this size, so that a live record costs no bookkeeping. */
+const FREE_CHUNK_BYTES = 2_048
+
+export interface FollowOptions {
+  /** It is charged for each partition, and for each chunk until the next one is requested. */
+  readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
+  /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
+  readonly ends: ReadonlyMap<number, number> | undefined
+  /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
+  readonly bytesMax: number
+  /** Limits the next chunk, even inside a batch, so that the partitions take shorter turns. */
+  readonly turnRecords?: () => number
+  readonly timers: Timers
+  /** Fail if no partition is readable for this long. If undefined, retry forever. */
+  readonly retryForMs?: number
+  /** Reports new partitions. If undefined, only the initial partitions are read. */
+  readonly topics: Pick<Topics, 'watch'> | undefined
+}
+
+/** The records of one partition from `fromOffset` (inclusive) to `nextOffset` (exclusive). */
+export interface Chunk {
+  readonly partition: number
+  readonly batches: readonly CommittedBatch[]
+  readonly fromOffset: number
+  readonly nextOffset: number
+  readonly byteLength: number
+}
+
+/** The records of a chunk, which may begin and end inside a batch. */
+export function recordsOf(chunk: Chunk): readonly StoredRecord[] {
+  const { fromOffset, nextOffset } = chunk
+  return chunk.batches.flatMap(({ baseOffset, recordCount, records }) =>
+    baseOffset >= nextOffset || baseOffset + recordCount <= fromOffset
+      ? []
+      : records.slice(Math.max(0, fromOffset - baseOffset), nextOffset - baseOffset),
+  )
+}
+
+/** A reader's cursor in one partition. */
+interface ReadCursor {
+  readonly partition: number
+  readonly endOffset: number
+  nextOffset: number
+  failures: number
+}
+
+interface Ready {
+  readonly cursor: ReadCursor
+  readonly chunk: Chunk
+  /** The partition had more records when this chunk was read. */
+  readonly isBehind: boolean
+}
+
+/**
+ * Reads partitions of a topic for one consumer. Reads start only when `next` is called, so a slow consumer does not
+ * accumulate records. Within a partition, no offset is skipped or repeated. There is no order between partitions.
+ * Transient errors are retried until no partition has been readable for `retryForMs`. `next` throws all other errors.
+ */
+export class TopicFollower {
+  readonly #log: Log
+  readonly #options: FollowOptions
+  readonly #abort = new AbortController()
+  readonly #retryTimers = new Set<Timer>()
+  readonly #highWatermarks = new Map<number, number>()
+  readonly #failing = new Set<ReadCursor>()
+  /** When all open cursors began failing while the consumer was waiting. */
+  #unreadableSinceMs: number | undefined
+  #topic: Topic
+  #cursorCount: number
+  #openCount = 0
+  #catchUpReads = 0
+  #readyBytes = 0
+  #unwatch: (() => void) | undefined
+  /** Each open cursor is in one of these three lists, is being read, or is backing off after a failure. */
+  #behind: ReadCursor[] = []
+  #atTail: ReadCursor[] = []
+  #ready: Ready[] = []
+  #failure: { readonly error: unknown; readonly partition: number } | undefined
+  /** The chunk that the consumer has now. */
+  #taken: Chunk | undefined
+  #places: Claim | undefined
+  #isStopped = false
+  #wake: (() => void) | undefined
+
+  /** `starts`: the next offset of each partition that is read. */
+  constructor(log: Log, topic: Topic, starts: ReadonlyMap<number, number>, options: FollowOptions) {
+    invariant(starts.size > 0, 'A follower reads at least one partition.')
+    invariant(options.bytesMax >= 1, 'The chunk size is positive.')
+    this.#log = log
+    this.#topic = topic
+    this.#options = options
+    this.#cursorCount = starts.size
+    // Every pending read listens to this signal, so many listeners do not indicate a leak.
+    setMaxListeners(0, this.#abort.signal)
+    for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
+  }
+
+  /** The latest known topic, including partitions that were added while reading. */
+  get topic(): Topic {
+    return this.#topic
+  }
+
+  /** The partition whose error `next` threw. */
+  get failedPartition(): number | undefined {
+    return this.#failure?.partition
+  }
+
+  /** The high watermark of each partition at its last read. */
+  get highWatermarks(): ReadonlyMap<number, number> {
+    return this.#highWatermarks
+  }
+
+  /** The next records of any partition, or undefined at the end or after `stop`. Calls must not overlap. */
+  async next(): Promise<Chunk | undefined> {
+    invariant(this.#wake === undefined, 'A follower has one consumer.')
+    // No reads were started between calls, so that time does not count as unreadable.
+    this.#unreadableSinceMs = undefined
+    this.#drop(this.#taken)
+    this.#taken = undefined
+    for (;;) {
+      if (this.#isStopped) return undefined
+      if (this.#places?.amount !== this.#cursorCount) this.#takePlaces()
+      const chunk = (this.#taken = this.#take())
+      if (chunk !== undefined) return chunk
+      if (this.#failure !== undefined) {
+        const { error } = this.#failure
+        this.stop()
+        throw error
+      }
+      if (this.#openCount === 0) return undefined
+      this.#unwatch ??= this.#options.topics?.watch(this.#topic.name, (topic) => this.#grow(topic))
+      this.#startReads()
+      await new Promise<void>((resolve) => (this.#wake = resolve))
+    }
+  }
+
+  /** Cancels all reads. A pending `next` returns undefined. */
+  stop(): void {
+    if (this.#isStopped) return
+    this.#isStopped = true
+    this.#unwatch?.()
+    this.#abort.abort()
+    for (const timer of this.#retryTimers) timer.cancel()
+    this.#retryTimers.clear()
+    this.#behind = []
+    this.#atTail = []
+    for (const { chunk } of this.#ready.splice(0)) this.#drop(chunk)
+    this.#drop(this.#taken)
+    this.#taken = undefined
+    this.#places?.release()
+    this.#wakeUp()
+  }
+
+  /** Errors: 'overloaded'. */
+  #takePlaces(): void {
+    this.#places?.release()
+    try {
+      this.#places = this.#options.account.take('readers', this.#cursorCount)
+    } catch (error) {
+      this.stop()
+      throw error
+    }
+  }
+
+  #drop(chunk: Chunk | undefined): void {
+    if (chunk !== undefined && chunk.byteLength > FREE_CHUNK_BYTES)
+      for (const batch of chunk.batches) this.#options.account.drop(batch)
+  }
+
+  #open(partition: number, nextOffset: number): void {
+    const endOffset = this.#options.ends?.get(partition) ?? Number.POSITIVE_INFINITY
+    if (nextOffset >= endOffset) return
+    this.#openCount++
+    this.#behind.push({ partition, endOffset, nextOffset, failures: 0 })
+  }
+
+  #take(): Chunk | undefined {
+    const ready = this.#ready.shift()
+    if (ready === undefined) return undefined
+    const { cursor, chunk } = ready
+    invariant(chunk.fromOffset === cursor.nextOffset, 'A chunk begins where the one before ended.')
+    invariant(chunk.nextOffset > chunk.fromOffset, 'A chunk holds records.')
+    this.#readyBytes -= chunk.byteLength
+    cursor.nextOffset = chunk.nextOffset
+    if (cursor.nextOffset >= cursor.endOffset) this.#openCount--
+    else if (ready.isBehind) this.#behind.push(cursor)
+    else this.#atTail.push(cursor)
+    return chunk
+  }
+
+  /**
+   * All partitions at their tail wait concurrently. Partitions that are behind share a few read slots and do not wait,
+   * so an idle one cannot block the others. A single partition always waits.
+   */
+  #startReads(): void {
+    for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
+    const isAlone = this.#cursorCount === 1
+    while (this.#behind.length > 0 && this.#catchUpReads < CATCH_UP_READS_MAX) {
+      const cursor = this.#behind.shift()
+      if (cursor === undefined) break
+      void this.#read(cursor, isAlone)
+    }
+  }
+
+  async #read(cursor: ReadCursor, waits: boolean): Promise<void> {
+    const startedAtMs = this.#options.timers.nowMs()
+    const turnRecords = this.#options.turnRecords?.() ?? Infinity
+    if (!waits) this.#catchUpReads++
+    try {
+      // Reads of empty partitions never wait for I/O, so starting thousands of them would not let the event loop turn.
+      const isFirst = !waits && !this.#highWatermarks.has(cursor.partition)
+      const turn = isFirst ? READER_SCHEDULER.enter(PARTITION_BYTES, this.#options.account.turn) : undefined
+      if (turn !== undefined) await turn
+      if (this.#isStopped) return
+      const result = await this.#log.read({
+        topic: this.#topic,
+        partition: cursor.partition,
+        fromOffset: cursor.nextOffset,
+        recordsMax: Math.min(RECORDS_MAX, turnRecords),
+        bytesMax: this.#options.bytesMax,
+        waitMs: waits ? WAIT_MS : 0,
+        signal: this.#abort.signal,
+        isFollowing: this.#options.ends === undefined,
+      })
+      if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
+    } catch (error) {
+      if (!this.#isStopped) this.#onError(cursor, error)
+    } finally {
+      if (!waits) this.#catchUpReads--
+      this.#wakeUp()
+    }
+  }
+
+  #keep(
+    cursor: ReadCursor,
+    result: ReadResult,
+    how: { readonly waits: boolean; readonly startedAtMs: number; readonly turnRecords: number },
+  ): void {
+    const chunk = chunkFrom(cursor, result.batches, how.turnRecords)
+    if (chunk === undefined && result.isLeaderless === true && this.#options.retryForMs !== undefined) {
+      this.#onError(cursor, noLeader(cursor.partition))
+      return
+    }
+    cursor.failures = 0
+    this.#failing.delete(cursor)
+    this.#unreadableSinceMs = undefined
+    this.#highWatermarks.set(cursor.partition, result.highWatermark)
+    if (chunk === undefined) {
+      const tookMs = this.#options.timers.nowMs() - how.startedAtMs
+      if (how.waits && tookMs < EARLY_MS) this.#backOff(cursor, retryDelayMs(1))
+      else this.#atTail.push(cursor)
+      return
+    }
+    // Many partitions can wake up while the consumer is busy. Drop a chunk that does not fit, and read it again later.
+    if (this.#ready.length > 0 && this.#readyBytes + chunk.byteLength > this.#options.bytesMax) {
+      this.#behind.push(cursor)
+      return
+    }
+    this.#readyBytes += chunk.byteLength
+    this.#ready.push({ cursor, chunk, isBehind: chunk.nextOffset < result.highWatermark })
+    if (chunk.byteLength > FREE_CHUNK_BYTES)
+      for (const batch of chunk.batches) this.#options.account.hold(batch, memoryOf(batch))
+  }
+
+  #onError(cursor: ReadCursor, error: unknown): void {
+    if (!isTransient(error, 'read')) {
+      this.#failure ??= { error, partition: cursor.partition }
+      return
+    }
+    cursor.failures++
+    this.#failing.add(cursor)
+    if (this.#isGivenUp()) this.#failure ??= { error, partition: cursor.partition }
+    else this.#backOff(cursor, retryDelayMs(cursor.failures))
+  }
+
+  /** Never gives up while at least one partition is readable or waiting at its tail. */
+  #isGivenUp(): boolean {
+    const { retryForMs, timers } = this.#options
+    if (retryForMs === undefined || this.#failing.size < this.#openCount) return false
+    const nowMs = timers.nowMs()
+    this.#unreadableSinceMs ??= nowMs
+    return nowMs - this.#unreadableSinceMs >= retryForMs
+  }
+
+  #backOff(cursor: ReadCursor, delayMs: number): void {
+    const timer = this.#options.timers.later(() => {
+      this.#retryTimers.delete(timer)
+      this.#behind.push(cursor)
+      this.#wakeUp()
+    }, delayMs)
+    this.#retryTimers.add(timer)
+  }
+
+  /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
+  #grow(topic: Topic): void {
+    if (this.#isStopped || topic.id !== this.#topic.id) return
+    if (topic.partitions.length <= this.#cursorCount) return
+    for (const { partition } of topic.partitions.slice(this.#cursorCount)) this.#open(partition, 0)
+    this.#cursorCount = topic.partitions.length
+    this.#topic = topic
+    this.#wakeUp()
+  }
+
+  #wakeUp(): void {
+    const wake = this.#wake
+    this.#wake = undefined
+    wake?.()
+  }
+}
+
+/** Includes the objects of the batch and of its decoded records. */
+function memoryOf({ byteLength, recordCount }: CommittedBatch): number {
+  return byteLength + 300 + recordCount * 200
+}
+
+function noLeader(partition: number): SynodError {
+  return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
+}
+
+/** The records at or after the cursor. A high watermark is never inside a batch, so only `recordsMax` cuts the last one. */
+function chunkFrom(
+  cursor: ReadCursor,
+  batches: readonly CommittedBatch[],
+  recordsMax: number,
+): Chunk | undefined {
+  let nextOffset = cursor.nextOffset
+  let byteLength = 0
+  const wanted: CommittedBatch[] = []
+  for (const batch of batches) {
+    const batchEnd = batch.baseOffset + batch.recordCount
+    if (batchEnd <= nextOffset) continue
+    if (batch.baseOffset >= cursor.endOffset) break
+    invariant(batch.baseOffset <= nextOffset, 'A read continues where the last one ended.', nextOffset)
+    wanted.push(batch)
+    nextOffset = batchEnd
+    byteLength += batch.byteLength
+  }
+  if (wanted.length === 0) return undefined
+  return {
+    partition: cursor.partition,
+    batches: wanted,
+    fromOffset: cursor.nextOffset,
+    nextOffset: Math.min(nextOffset, cursor.nextOffset + recordsMax),
+    byteLength,
+  }
+}
