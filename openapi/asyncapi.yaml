@@ -664,6 +664,13 @@ components:
             $ref: "#/components/schemas/BinaryRecordInput"
           minItems: 1
           maxItems: 1000
+        acks:
+          type: string
+          enum:
+            - majority
+            - all
+          default: majority
+          description: "`all` waits for every in-sync replica, in addition to a majority."
         producer:
           type: object
           properties:
@@ -1711,6 +1718,13 @@ components:
             $ref: "#/components/schemas/RecordInput"
           minItems: 1
           maxItems: 1000
+        acks:
+          type: string
+          enum:
+            - majority
+            - all
+          default: majority
+          description: "`all` waits for every in-sync replica, in addition to a majority."
         producer:
           type: object
           properties:

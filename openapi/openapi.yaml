@@ -382,6 +382,13 @@ components:
             $ref: "#/components/schemas/RecordInput"
           minItems: 1
           maxItems: 1000
+        acks:
+          type: string
+          enum:
+            - majority
+            - all
+          default: majority
+          description: "`all` waits for every in-sync replica, in addition to a majority."
         producer:
           type: object
           properties:
@@ -1634,6 +1641,13 @@ components:
             $ref: "#/components/schemas/BinaryRecordInput"
           minItems: 1
           maxItems: 1000
+        acks:
+          type: string
+          enum:
+            - majority
+            - all
+          default: majority
+          description: "`all` waits for every in-sync replica, in addition to a majority."
         producer:
           type: object
           properties:
@@ -6323,6 +6337,7 @@ components:
     producer-id-header:
       schema:
         type: string
+        pattern: ^[\x21-\x7e]{1,64}$
         description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
       required: false
       description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
@@ -6432,8 +6447,8 @@ components:
     wait-query:
       schema:
         type: string
-        pattern: ^[0-9]+(ms|s)?$
         description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
+        pattern: ^[0-9]+(ms|s)?$
         example: 20s
       required: false
       description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
@@ -6474,8 +6489,8 @@ components:
     delay-query:
       schema:
         type: string
-        pattern: ^[0-9]+(ms|s)?$
         description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
+        pattern: ^[0-9]+(ms|s)?$
         example: 10s
       required: false
       description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
@@ -7843,8 +7858,8 @@ paths:
         - $ref: "#/components/parameters/park-query"
         - schema:
             type: string
-            pattern: ^[0-9]+(ms|s)?$
             description: "How long to wait for a record. Default: `20s`. At most `60s`."
+            pattern: ^[0-9]+(ms|s)?$
             example: 20s
           required: false
           description: "How long to wait for a record. Default: `20s`. At most `60s`."
@@ -7997,8 +8012,8 @@ paths:
         - $ref: "#/components/parameters/park-query"
         - schema:
             type: string
-            pattern: ^[0-9]+(ms|s)?$
             description: "How long to wait for a record. Default: `20s`. At most `60s`."
+            pattern: ^[0-9]+(ms|s)?$
             example: 20s
           required: false
           description: "How long to wait for a record. Default: `20s`. At most `60s`."

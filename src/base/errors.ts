@@ -17,6 +17,8 @@ export class SynodError extends Error {
   readonly hint: string | undefined
   readonly facts: ErrorFacts
   readonly retryAfterMs: number | undefined
+  /** The call may have taken effect, but repeating it does no harm. */
+  readonly isSafeToRetry: boolean
 
   constructor(
     code: ErrorCode,
@@ -25,6 +27,7 @@ export class SynodError extends Error {
       hint?: string | undefined
       facts?: ErrorFacts
       retryAfterMs?: number | undefined
+      isSafeToRetry?: boolean
       cause?: unknown
     } = {},
   ) {
@@ -33,7 +36,12 @@ export class SynodError extends Error {
     this.hint = more.hint
     this.facts = more.facts ?? {}
     this.retryAfterMs = more.retryAfterMs
+    this.isSafeToRetry = more.isSafeToRetry ?? false
   }
+}
+
+export function hasCode(error: unknown, code: ErrorCode): error is SynodError {
+  return error instanceof SynodError && error.code === code
 }
 
 export function configError({ field, detail, hint }: ConfigProblem): SynodError {

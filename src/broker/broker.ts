@@ -225,7 +225,7 @@ class Broker implements RunningBroker {
     describeSecretMetrics(metrics, this.#secrets)
     describeMetrics(metrics, { node, transport, disk: monitors.disk })
     describeHealthMetrics(metrics, this.#composition)
-    describeAccessMetrics(metrics, audit, this.#gateway.usage)
+    describeAccessMetrics(metrics, audit, this.#gateway.service.usage)
   }
 
   #pools(transport: { readonly pools: readonly Pool[] }): readonly Pool[] {

@@ -5,26 +5,25 @@ import { RegExpRouter } from 'hono/router/reg-exp-router'
 
 import { SynodError } from '../../base/errors.ts'
 import { invariant } from '../../base/invariant.ts'
-import { ALREADY_SENT, type Endpoint, type Route } from './api/endpoint.ts'
-import { validateBody, validateParameters } from './api/validation.ts'
-import type { Gate } from '../service/gate.ts'
-import type { BodyReader } from './server/body-reader.ts'
-import { sendOptions } from './server/cors.ts'
 import { auditSuccess, checkRecordable, isChange } from '../service/audit.ts'
+import { strangersTurn } from '../service/gate.ts'
+import { ALREADY_SENT, type Endpoint, type Route } from './api/endpoint.ts'
+import { inputReader, paramNamesOf, validateBody } from './api/validation.ts'
+import type { BodyReader } from './server/body-reader.ts'
+import type { Exchange } from './server/context.ts'
+import { sendOptions } from './server/cors.ts'
+import { decodePath } from './server/request.ts'
 import { setCommonHeaders } from './server/response.ts'
-import { Steps, type OpenExchange } from './steps.ts'
+import { Steps } from './steps.ts'
 
 interface Env {
-  readonly Bindings: OpenExchange
+  readonly Bindings: Exchange
 }
 
 export type App = Hono<Env>
 
 /** Serves all endpoints. Each gets the same chain: caller, query and body, audit, validation, handler. */
-export function createApp(
-  endpoints: readonly Endpoint[],
-  parts: { readonly gate: Gate; readonly bodies: BodyReader },
-): App {
+export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): App {
   const app = new Hono<Env>({
     // It rejects a parameter next to a fixed name. Hono would then fall back to a router that makes a page read 4% slower.
     router: new RegExpRouter(),
@@ -39,9 +38,9 @@ export function createApp(
     const methods = methodsByPath.get(path) ?? []
     invariant(!methods.includes(method), 'Two endpoints have the same method and path.')
     methodsByPath.set(path, [...methods, method])
-    for (const handler of chainOf(endpoint, new Steps(endpoint, parts))) app.on(method, path, handler)
+    for (const handler of chainOf(endpoint, new Steps(endpoint, bodies))) app.on(method, path, handler)
   }
-  for (const [path, methods] of methodsByPath) app.all(path, otherMethods(methods, parts.gate))
+  for (const [path, methods] of methodsByPath) app.all(path, otherMethods(methods))
   app.notFound((c) => {
     throw new SynodError('not-found', `There is nothing at '${c.env.path.slice(0, 300)}'.`)
   })
@@ -54,7 +53,7 @@ export function createApp(
 
 function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const { route } = endpoint
-  const paramNames = Array.from(route.path.matchAll(/\{(\w+)\}/g), ([, name]) => name!)
+  const paramNames = paramNamesOf(route)
   const caller: MiddlewareHandler<Env> = ({ req, env }, next) => {
     const params = paramNames.map((name) => req.param(name) ?? '')
     return steps.admit(env, params)?.then(next) ?? next()
@@ -63,20 +62,17 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const common = [caller, input, ...(isChange(route) ? [audit(route)] : [])]
   if ('handler' in endpoint)
     return [...common, validation(route), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
-  return [
-    ...common,
-    ({ env }) => endpoint.handle(env.incoming, env.outgoing, env, env).then(() => ALREADY_SENT),
-  ]
+  return [...common, ({ env }) => endpoint.serve(env).then(() => ALREADY_SENT)]
 }
 
-/** Records the success of a change. The gate records all errors. */
+/** Records the success of a change. `rejectRequest` records all errors. */
 function audit(route: Route): MiddlewareHandler<Env> {
   return async ({ env }, next) => {
     for (const [name, value] of env.query) env.changes?.set(name, value)
     // Only PUT introduces a name. Whatever has such a name from an earlier version can still be deleted.
     if (route.method === 'put') checkRecordable(env.params)
     await next()
-    auditSuccess(env, route.operationId)
+    auditSuccess(env)
   }
 }
 
@@ -84,15 +80,16 @@ function audit(route: Route): MiddlewareHandler<Env> {
  * Applies the route's schemas. The validators of `@hono/zod-openapi` would parse the query a second time and read the body
  * outside the gateway's limits, and they take three times as long as the rest of the app.
  */
-function validation({ request: { params, query, headers, body } = {} }: Route): MiddlewareHandler<Env> {
+function validation(route: Route): MiddlewareHandler<Env> {
+  const readInput = inputReader(route)
+  const body = route.request?.body
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
-    if (query instanceof z.ZodObject)
-      req.addValidatedData('query', validateParameters(query, Object.fromEntries(env.query)))
-    if (params instanceof z.ZodObject) req.addValidatedData('param', validateParameters(params, req.param()))
-    if (headers instanceof z.ZodObject)
-      req.addValidatedData('header', validateParameters(headers, env.incoming.headers))
+    const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)
+    req.addValidatedData('param', params)
+    req.addValidatedData('query', query)
+    req.addValidatedData('header', headers)
     if (schema instanceof z.ZodObject) {
       const fields = validateBody(schema, env.body, body?.required === true)
       if (env.changes !== undefined) checkRecordable(fields)
@@ -113,7 +110,7 @@ const headLength: MiddlewareHandler<Env> = (c, next) => {
 }
 
 /** Responds to OPTIONS, and rejects any other method that a path does not have. */
-function otherMethods(methods: readonly string[], gate: Gate): Handler<Env> {
+function otherMethods(methods: readonly string[]): Handler<Env> {
   const allow = [...methods, ...(methods.includes('GET') ? ['HEAD'] : []), 'OPTIONS']
   return async ({ req: { method }, env }) => {
     if (method !== 'OPTIONS')
@@ -123,14 +120,14 @@ function otherMethods(methods: readonly string[], gate: Gate): Handler<Env> {
         { hint: `Use one of: ${allow.join(', ')}.`, facts: { allow } },
       )
     // A preflight has no credentials, so every caller is a stranger.
-    await gate.pace(env)
+    await strangersTurn(env.service, env)
     sendOptions(env.incoming, env.outgoing, allow)
     return ALREADY_SENT
   }
 }
 
 /** Runs the app for one request. Rejects with the error of any step or handler, which then has sent no problem. */
-export function serve(app: App, exchange: OpenExchange): Promise<void> {
+export function serve(app: App, exchange: Exchange): Promise<void> {
   const { incoming, outgoing, path, search } = exchange
   checkTarget(path, search)
   setCommonHeaders(outgoing, exchange)
@@ -155,23 +152,11 @@ export function serve(app: App, exchange: OpenExchange): Promise<void> {
 const AMBIGUOUS = /[#\\]|\/(?:\.|%2e){1,2}(?:\/|$)/i
 
 /** Rejects targets that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
-function checkTarget(path: string, search: string): void {
+export function checkTarget(path: string, search: string): void {
   if (AMBIGUOUS.test(path) || search.includes('#'))
     throw new SynodError('malformed-request', `The URL of '${path.slice(0, 300)}' is ambiguous.`, {
       hint: 'Percent-encode special characters: # is %23.',
     })
   // Hono would pass a malformed parameter on as it is.
   decodePath(path)
-}
-
-/** Errors: 'malformed-request'. */
-export function decodePath(text: string): string {
-  if (!text.includes('%')) return text
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    throw new SynodError('malformed-request', `'${text.slice(0, 200)}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a literal percent sign as %25.',
-    })
-  }
 }

@@ -1,32 +1,27 @@
-import { setMaxListeners } from 'node:events'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { Socket } from 'node:net'
 
-import { UNKNOWN_CALLER } from '../../services/access/principal.ts'
-import type { Pool } from '../../base/pools/pool.ts'
+import { invariant } from '../../base/invariant.ts'
 import { bufferEncryptedInput, requestClass } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
-import { UsageTable } from '../../services/access/limits/usage.ts'
-import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
-import { invariant } from '../../base/invariant.ts'
-import { Dispatcher, PRODUCE_TARGET, REQUEST_HEADERS_MAX } from './dispatch.ts'
-import { Gate } from '../service/gate.ts'
-import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
+import type { Pool } from '../../base/pools/pool.ts'
+import { strangersTurn } from '../service/gate.ts'
 import type { Ports } from '../service/ports.ts'
+import { ApiService } from '../service/service.ts'
+import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import { AccountedRequest } from './server/accounted-request.ts'
 import { BodyReader } from './server/body-reader.ts'
 import { ClientAddresses } from './server/client-address.ts'
-import type { GatewayContext } from './server/context.ts'
+import { newRequestId, type GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
 import {
+  AccountedResponse,
   ConnectionTracker,
   handleConnectionError,
-  AccountedResponse,
   type ConnectionErrorParts,
 } from './server/http-connection.ts'
 import { refusePlaintext } from './server/plaintext.ts'
-import { LongRequests } from '../service/shared/long-requests.ts'
-import { createPools, createQueues, type Pools } from '../service/shared/pools.ts'
 import { hasBody } from './server/request.ts'
 import { UpgradeHandler } from './ws/subscribe.ts'
 
@@ -35,50 +30,42 @@ export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 've
 /** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
 
+const PRODUCE_PATH = /\/v1\/topics\/[^/?]*\/(?:records|batches)(?:\?|$)/
+
 /** The broker's public server for HTTP and WebSocket. */
 export class Gateway {
-  readonly usage = new UsageTable(SYSTEM_CLOCK)
+  readonly service: ApiService
   readonly #options: GatewayOptions
-  readonly #closing = new AbortController()
-  readonly #pools: Pools
-  readonly #queues = createQueues()
   readonly #bodies: BodyReader
   readonly #dispatcher: Dispatcher
   readonly #connections: ConnectionTracker
-  readonly #longRequests: LongRequests
   readonly #server: Server
   readonly #listener: Listener
   readonly #subscribe: UpgradeHandler
   readonly #sweep: NodeJS.Timeout
+  #isClosed = false
 
   constructor(ports: Ports, settings: GatewaySettings) {
     const options = { ...DEFAULT_GATEWAY_OPTIONS, ...settings }
     this.#options = options
-    // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
-    setMaxListeners(0, this.#closing.signal)
-    const pools = (this.#pools = createPools(options))
+    const service = (this.service = new ApiService(ports, options))
+    const { pools } = service
     this.#connections = new ConnectionTracker(options.responseStallMs, pools, (socket) =>
       this.#listener.placeOf(socket),
     )
     this.#bodies = new BodyReader(options, pools.bodies)
-    const longRequests = (this.#longRequests = new LongRequests(ports))
-    const closing = this.#closing.signal
-    const callers = {
-      longRequests,
+    const context: GatewayContext = {
+      service,
+      ports,
+      options,
       addresses: new ClientAddresses(options.trustedProxies),
-      usage: this.usage,
     }
-    const context: GatewayContext = { ports, options, closing, pools, queues: this.#queues, ...callers }
     const origins = new OriginGuard(context)
-    const gate = new Gate()
     const pace = ({ remoteAddress: address = '' }: Socket) =>
-      gate.pace({ principal: UNKNOWN_CALLER, address, path: '' })
-    this.#dispatcher = new Dispatcher(context, this.#bodies, origins, gate)
-    const newRequestId = (): string => this.#dispatcher.newRequestId()
+      strangersTurn(service, { address, isProbe: false })
+    this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const broker = String(ports.cluster.broker)
-    const produce = this.#dispatcher.produceParts
-    const sessions = { gateway: context, produce }
-    this.#subscribe = new UpgradeHandler({ sessions, origins, gate, newRequestId })
+    this.#subscribe = new UpgradeHandler(context, origins)
     this.#server = this.#createServer({
       connections: this.#connections,
       bodies: this.#bodies,
@@ -102,9 +89,8 @@ export class Gateway {
     })
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
-      this.usage.sweep()
       this.#connections.sweep()
-      longRequests.sweep()
+      service.sweep()
     }, options.sweepMs)
     this.#sweep.unref()
   }
@@ -116,15 +102,15 @@ export class Gateway {
 
   /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
   get inFlightBytes(): number {
-    const { bodies, ingests, frames } = this.#pools
+    const { bodies, ingests, frames } = this.service.pools
     return bodies.used + ingests.used + frames.used
   }
 
   get pools(): Pool[] {
     return [
       this.#listener.connections,
-      ...Object.values(this.#pools),
-      ...Object.values(this.#queues).map(({ places }) => places),
+      ...Object.values(this.service.pools),
+      ...Object.values(this.service.queues).map(({ places }) => places),
     ]
   }
 
@@ -177,11 +163,11 @@ export class Gateway {
     const dispatch = (): void => {
       const isRejected = this.#connections.isBroken(socket) && !request.complete
       if (!socket.destroyed && !isRejected)
-        this.#dispatcher.dispatch(request, response, this.#connections.accountOf(socket), awaitsContinue)
+        this.#dispatcher.dispatch(response, this.#connections.accountOf(socket), awaitsContinue)
     }
     // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
     // that a connection buffers only one.
-    if (earlier === undefined || (request.method === 'POST' && PRODUCE_TARGET.test(request.url ?? '')))
+    if (earlier === undefined || (request.method === 'POST' && PRODUCE_PATH.test(request.url ?? '')))
       dispatch()
     else earlier.once('close', dispatch)
   }
@@ -191,7 +177,7 @@ export class Gateway {
     readonly host: string
     readonly port: number
   }): Promise<{ readonly port: number }> {
-    invariant(!this.#closing.signal.aborted, 'A closed gateway does not listen again.')
+    invariant(!this.#isClosed, 'A closed gateway does not listen again.')
     await this.#listener.listen(address)
     return { port: this.#listener.port }
   }
@@ -207,8 +193,9 @@ export class Gateway {
     readonly drainMs: number
     readonly writesMs?: number
   }): Promise<void> {
-    if (this.#closing.signal.aborted) return
-    this.#closing.abort()
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.service.drain()
     const closed = this.#listener.close()
     let isDraining = true
     const idleCheck = setInterval(() => {
@@ -222,6 +209,6 @@ export class Gateway {
     clearTimeout(drained)
     clearTimeout(cutOff)
     clearInterval(this.#sweep)
-    this.#longRequests.close()
+    this.service.close()
   }
 }

@@ -1,7 +1,7 @@
 import type { ListenerTls } from '../../base/listener/tls-front.ts'
 import type { Logger } from '../../base/observability/logger.ts'
-import { NO_STAGES, type Stages } from '../../base/observability/stages.ts'
 import { Traffic } from '../../base/observability/traffic.ts'
+import { DEFAULT_SERVICE_OPTIONS } from '../service/options.ts'
 
 /**
  * A connection that accepts no bytes for this long is closed. Linux accepts more only when a third of the send buffer
@@ -19,10 +19,7 @@ export interface DevSupervisor {
 const MIB = 1024 * 1024
 
 export const DEFAULT_GATEWAY_OPTIONS = {
-  /** Producing to an unknown topic creates it with default settings. */
-  autoCreateTopics: false,
-  /** Consuming with an unknown group creates it with default settings. */
-  autoCreateGroups: true,
+  ...DEFAULT_SERVICE_OPTIONS,
   /** With `read-only`, the broker rejects changes that come from the cluster's own pages. */
   console: 'on' as 'on' | 'read-only' | 'off',
   /** Set only under `synod dev`. */
@@ -33,32 +30,12 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   anyOriginTopics: [] as readonly string[],
   /** Addresses and networks whose X-Forwarded-For is believed. */
   trustedProxies: [] as readonly string[],
-  /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
-  produceTimeoutMs: 5_000,
-  /** Key, value and headers of one record. A topic's own setting may be lower. */
-  recordBytesMax: MIB,
   /** The body of one produce request. */
   requestBytesMax: 4 * MIB,
   /** The body of an admin request. */
   adminBytesMax: 64 * 1024,
-  /** All request bodies in memory. */
-  inFlightBytesMax: 64 * MIB,
-  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
-  storingBytesMax: 16 * MIB,
-  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
-  ingestWindowBytesMax: MIB,
-  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
-  ingestBytesMax: 64 * MIB,
   /** A chunked ingest that sends no record for this long gets the response headers early. */
   ingestSilenceMs: 1_000,
-  /** All pages and records that were read but not yet sent. */
-  responseBytesMax: 64 * MIB,
-  /** All records and other bytes that wait for clients of streams, subscriptions and documents. */
-  backlogBytesMax: 128 * MIB,
-  /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
-  followedPartitionsMax: 43_690,
-  /** All requests that have arrived behind another one on their connection, and all bodies that no handler reads yet. */
-  waitingRequestBytesMax: 32 * 1024 * 1024,
   /** Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,
@@ -77,11 +54,6 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   lingerBytesMax: 16 * MIB,
   /** One client frame of a WebSocket session. Must be large enough for a full batch. */
   sessionFrameBytesMax: 5 * MIB,
-  /** All partly received WebSocket messages. */
-  sessionUnfinishedBytesMax: 64 * MIB,
-  /** Sessions that have yet to send their `auth` frame. */
-  unauthenticatedSessionsMax: 1_000,
-  stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
   traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed'>,
 }
 

@@ -85,15 +85,9 @@ export interface Problem {
 const IDEMPOTENT_RETRY_HINT =
   'Retry the same request. Its idempotency headers prevent duplicates (an Idempotency-Key does so for 10 ' +
   'minutes by default).'
-const GROUP_RETRY_HINT = 'Retry the same request. Calls to a consumer group are safe to repeat.'
 const DEFAULT_RETRY_AFTER_MS = 1_000
 /** Problems quote the request, and the problem of a batch repeats them for each record. */
 const TEXT_LENGTH_MAX = 1_000
-
-/** Whether a path belongs to the HTTP API of consumer groups. */
-function isGroupPath(path: string): boolean {
-  return /\/v1\/(?:topics\/[^/?]+\/)?groups(?:[/?]|$)/.test(path)
-}
 
 /**
  * Converts any error. Errors other than SynodError become 'internal' without details, so the caller must log them.
@@ -108,8 +102,7 @@ export function toProblem(
   const known = error instanceof SynodError ? error : undefined
   const code = known?.code ?? 'internal'
   const kind = ERRORS[code]
-  const isGroupRetry = code === 'outcome-unknown' && isGroupPath(instance)
-  const isSafeToRetry = (isIdempotent || isGroupRetry) && kind.sideEffects === 'possible'
+  const isSafeToRetry = (isIdempotent || known?.isSafeToRetry === true) && kind.sideEffects === 'possible'
   const status = code === 'partial-append' ? worstStatus(known?.facts['results']) : HTTP_STATUS[code]
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
   // Problems quote the request, and clients and proxies log them.
@@ -123,9 +116,7 @@ export function toProblem(
     code,
     retryable: kind.retryable || isSafeToRetry,
     sideEffects: kind.sideEffects,
-    hint: isGroupRetry
-      ? GROUP_RETRY_HINT
-      : shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
+    hint: shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   })
@@ -178,8 +169,4 @@ function statusOf(result: unknown): number | undefined {
   const problem = result.problem
   if (typeof problem !== 'object' || problem === null || !('status' in problem)) return undefined
   return typeof problem.status === 'number' ? problem.status : undefined
-}
-
-export function draining(): SynodError {
-  return new SynodError('draining', 'This broker is shutting down.')
 }

@@ -1,8 +1,12 @@
-import { isTransient } from '../../base/errors.ts'
+import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep, type Timers } from '../../base/time/clock.ts'
+
+// What every reader of the log needs, also an ingest that looks for its earlier lines.
 
 /** A subscription fails if none of its partitions is readable for this long. The client can then try another broker. */
 export const UNREADABLE_MS_MAX = 30_000
+/** The bounds of a read that returns the batch at its offset, without waiting. */
+export const ONE_BATCH = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined } as const
 
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
@@ -29,4 +33,18 @@ export async function retryFor<T>(
       await sleep(timers, delayMs)
     }
   }
+}
+
+/** The log start that an 'offset-trimmed' error reports, or undefined for any other error. */
+export function trimmedTo(error: unknown): number | undefined {
+  const logStart = hasCode(error, 'offset-trimmed') ? error.facts['logStart'] : undefined
+  return typeof logStart === 'number' ? logStart : undefined
+}
+
+/** Where a read of `fromOffset` continues if it has failed because of a trim. Rethrows any other error. */
+export function offsetAfterTrim(error: unknown, fromOffset: number): number {
+  const logStart = trimmedTo(error)
+  // Reading again without progress would loop forever.
+  if (logStart === undefined || logStart <= fromOffset) throw error
+  return logStart
 }

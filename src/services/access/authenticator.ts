@@ -19,7 +19,7 @@ import {
 } from './tokens.ts'
 
 /** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
-export interface Caller {
+export interface PresentedCredentials {
   /** The Authorization header. */
   readonly authorization: string | undefined
   /** The client's IP address. Checks that have to wait are charged to it. */
@@ -81,7 +81,7 @@ export class Authenticator {
   }
 
   /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
-  identify(caller: Caller): Principal | Promise<Principal> {
+  identify(caller: PresentedCredentials): Principal | Promise<Principal> {
     const { authorization } = caller
     if (authorization === undefined)
       return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
@@ -166,7 +166,7 @@ export class Authenticator {
   }
 
   /** All clusters on localhost share their cookies, so an open one ignores them. */
-  #ofLogin({ login }: Caller): Principal | undefined {
+  #ofLogin({ login }: PresentedCredentials): Principal | undefined {
     if (login === undefined || this.#options.credentials().isEmpty) return undefined
     const claims = verifyToken(this.#options.clusterSecrets(), login)
     if (claims !== undefined && 'isLogin' in claims) return this.resolve(claims)
@@ -189,7 +189,7 @@ export class Authenticator {
   }
 
   /** Without an issuer for them, certificates are no credentials. */
-  #ofCertificate(caller: Caller): Principal | undefined {
+  #ofCertificate(caller: PresentedCredentials): Principal | undefined {
     const issuer = this.#options
       .credentials()
       .issuers()
@@ -275,7 +275,7 @@ export class Authenticator {
     return principal
   }
 
-  #verify(token: string, caller: Caller): Identity {
+  #verify(token: string, caller: PresentedCredentials): Identity {
     const claims = verifyToken(this.#options.clusterSecrets(), token)
     if (claims === undefined)
       throw new SynodError(

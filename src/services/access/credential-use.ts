@@ -1,6 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Timer, Timers } from '../../base/time/clock.ts'
-import type { Caller } from './authenticator.ts'
+import type { PresentedCredentials } from './authenticator.ts'
 import { KEY_PREFIX } from './keys.ts'
 import type { Principal } from './principal.ts'
 import { TOKEN_PREFIX } from './tokens.ts'
@@ -34,7 +34,7 @@ export class CredentialUse {
   }
 
   /** Errors that say nothing about the credential are not counted. */
-  rejected(caller: Caller, error: unknown): void {
+  rejected(caller: PresentedCredentials, error: unknown): void {
     if (!(error instanceof SynodError)) return
     if (error.code === 'token-expired') this.#countsOf(kindOf(caller)).expired++
     else if (error.code === 'unauthenticated') this.#countsOf(kindOf(caller)).rejected++
@@ -76,7 +76,7 @@ export class CredentialUse {
 }
 
 /** What a rejected credential looks like. */
-function kindOf({ authorization, ticket, login }: Caller): string {
+function kindOf({ authorization, ticket, login }: PresentedCredentials): string {
   if (authorization === undefined && ticket !== undefined) return 'ticket'
   const credential = authorization ?? login ?? ''
   if (credential.includes(KEY_PREFIX)) return 'key'

@@ -1,5 +1,5 @@
 import type { BrokerId } from '../../base/ids.ts'
-import type { Caller } from './authenticator.ts'
+import type { PresentedCredentials } from './authenticator.ts'
 import type { TokenSpec } from './derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from './issuers.ts'
 import type { Key, KeyChange, KeySpec } from './keys.ts'
@@ -25,7 +25,7 @@ export interface Access {
    * Returns a promise only if it has to wait, which is never the case for a key at a running broker.
    * Errors: 'unauthenticated', 'token-expired', 'overloaded', 'issuer-unavailable', and 'no-leader' while the broker starts.
    */
-  identify(caller: Caller): Principal | Promise<Principal>
+  identify(caller: PresentedCredentials): Principal | Promise<Principal>
   /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
   resolve(identity: Identity): Principal
   /**

@@ -2,6 +2,7 @@ import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
+import { hasCode } from '../../base/errors.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
@@ -17,7 +18,7 @@ import { groupLister } from './group-list.ts'
 import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
-import { ShardRouter } from './shard-router.ts'
+import { ShardRouter, unconfirmed } from './shard-router.ts'
 
 interface Given {
   readonly config: {
@@ -50,7 +51,11 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const host = { ...node, self: node.self.broker, log, topics, ends, idleMs }
     const coordinators = new Coordinators(shardTopic, node.registry, host)
     const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
-    const createShards = sharedRun(() => directory.internal(shardTopic))
+    const createShards = sharedRun(() =>
+      directory.internal(shardTopic).catch((error: unknown) => {
+        throw hasCode(error, 'outcome-unknown') ? unconfirmed(error) : error
+      }),
+    )
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
     const groups = Object.assign(new Administration(shards, host, createShards), {

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { SynodError } from '../../base/errors.ts'
+import { hasCode, SynodError } from '../../base/errors.ts'
 import { topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import { jsonCodec, type Call, type CallContext, type CallEffect } from '../../replication/routing/call.ts'
@@ -14,7 +14,7 @@ import type { PartitionPlacement } from '../../base/topic.ts'
 import type { ConsumedTopics } from './consumed/consumed-topics.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import type { Coordinators } from './coordinator/coordinators.ts'
-import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
+import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 
@@ -124,17 +124,19 @@ export class ShardRouter {
     try {
       return await this.#parts.router.atLeader(shard, call, request, waitMs + COMMAND_TIMEOUT_MS, { holder })
     } catch (cause) {
-      // The router's own words are meant for producers.
-      if (hasCode(cause, 'outcome-unknown')) {
-        const detail =
-          "The group's coordinator did not confirm the request, so it may or may not have succeeded."
-        throw new SynodError(cause.code, detail, { hint: 'Send the request again.', cause })
-      }
+      if (hasCode(cause, 'outcome-unknown')) throw unconfirmed(cause)
       if (!hasCode(cause, 'not-enough-in-sync')) throw cause
       const detail = 'Too few of the brokers that store this group are in sync.'
       throw new SynodError('no-quorum', detail, { retryAfterMs: 1_000, cause })
     }
   }
+}
+
+/** Replaces an 'outcome-unknown', whose words are meant for producers. */
+export function unconfirmed(cause: SynodError): SynodError {
+  const detail = "The group's coordinator did not confirm the request, so it may or may not have succeeded."
+  const hint = 'Retry the same request. Calls to a consumer group are safe to repeat.'
+  return new SynodError(cause.code, detail, { hint, isSafeToRetry: true, cause })
 }
 
 /** The result must never change, because it decides where a group is stored. */

@@ -200,7 +200,7 @@ test('an incomplete endpoint does not compile, and a duplicate route is rejected
   const withoutHandler: Endpoint = { route }
   const { access: _, ...undeclared } = route
   // @ts-expect-error The route does not say who may call it.
-  const withoutAccess: Endpoint = { route: undeclared, handle: () => Promise.resolve() }
+  const withoutAccess: Endpoint = { route: undeclared, serve: () => Promise.resolve() }
   // @ts-expect-error The same holds for an endpoint that Hono serves.
   endpoint({ route: undeclared, handle: () => new Response() as never })
   assert.throws(() => createApp([withoutHandler, withoutAccess], {} as never), /same method and path/)

@@ -2,14 +2,15 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import type { Caller } from '../../../src/services/access/authenticator.ts'
+import type { PresentedCredentials } from '../../../src/services/access/authenticator.ts'
 import { UNKNOWN_CALLER, type Principal } from '../../../src/services/access/principal.ts'
 import { SynodError } from '../../../src/base/errors.ts'
-import { Gate } from '../../../src/api/service/gate.ts'
 import { eventually } from '../../support/eventually.ts'
-import { failWith } from './support/test-ports.ts'
+import { callerOf, contextOf } from './support/context.ts'
+import { failWith, openPorts } from './support/test-ports.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
 import { SessionClient, subscribe } from './ws/session-client.ts'
+import { chargeFailure, strangersTurn } from '../../../src/api/service/gate.ts'
 
 const FLOOD_SIZE = 60
 const WRONG_KEY = 'Authorization: Bearer wrong\r\n'
@@ -18,7 +19,7 @@ const UPGRADE =
 const head = (line: string, headers = ''): string => `${line} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`
 
 /** Rejects all credentials, and gives anonymous callers no grant. */
-function identifyStranger({ authorization }: Caller): Principal {
+function identifyStranger({ authorization }: PresentedCredentials): Principal {
   if (authorization === undefined) return UNKNOWN_CALLER
   throw new SynodError('unauthenticated', 'The key is wrong.')
 }
@@ -57,7 +58,7 @@ test('requests of a known caller take turns too, and one whose key is revoked me
   await api.get('/livez').expect(200)
   const principal = ports.access.resolve({ kind: 'anonymous', isRemote: false })
   ports.access.identify = () => principal
-  ports.access.resolve = () => identifyStranger({ authorization: 'revoked' } as Caller)
+  ports.access.resolve = () => identifyStranger({ authorization: 'revoked' } as PresentedCredentials)
   for (const { socket } of flood) socket.write(head('GET /v1/topics'))
   await eventually(() => assert.ok(flood.every(({ received }) => received() !== '')))
   const counts = [200, 401].map(
@@ -81,19 +82,22 @@ test('a client that resets its connection right after its request leaves nothing
   )
 })
 
-test('addresses and probes take turns, and callers with credentials or grants do not wait for them', async () => {
-  const gate = new Gate()
+test('addresses and probes take turns, and callers with credentials or grants do not wait for them', async (t) => {
+  const gateway = contextOf(await openPorts(t))
   const served: string[] = []
-  const pace = async (address: string, path = '/docs', principal = UNKNOWN_CALLER) => {
-    await gate.pace({ principal, address, path })
-    served.push(`${principal.id} ${address} ${path}`)
+  const pace = async (address: string, isProbe = false) => {
+    await strangersTurn(gateway.service, { address, isProbe })
+    served.push(`${address} ${isProbe}`)
   }
-  const flood = Array.from({ length: 100 }, () => pace('10.0.0.1'))
+  const flood = Array.from({ length: 100 }, () => pace('127.0.0.1'))
+  const known: Principal[] = [
+    { ...UNKNOWN_CALLER, id: 'key:a' },
+    { ...UNKNOWN_CALLER, grants: ['read:news'] },
+  ]
   await Promise.all([
     pace('10.0.0.2'),
-    pace('10.0.0.1', '/readyz'),
-    pace('10.0.0.1', '/v1/topics', { ...UNKNOWN_CALLER, id: 'key:a' }),
-    pace('10.0.0.1', '/v1/topics', { ...UNKNOWN_CALLER, grants: ['read:news'] }),
+    pace('127.0.0.1', true),
+    ...known.map((principal) => chargeFailure(callerOf(gateway, principal), new Error('Any.'))),
   ])
   assert.ok(served.length <= 12, served.join('\n'))
   await Promise.all(flood)

@@ -9,7 +9,7 @@ import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import type { ClusterEvent } from '../../../src/services/insight/port/cluster-events.ts'
 import { brokerId, groupId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
-import { contextOf } from '../../api/http/support/context.ts'
+import { callerOf, contextOf } from '../../api/http/support/context.ts'
 import { openPorts } from '../../api/http/support/test-ports.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -176,7 +176,7 @@ test('a client without room gets one piece of a long history, and its feed stops
       counts.ended++
     }
   }
-  const context = contextOf(await openPorts(t))
+  const context = callerOf(contextOf(await openPorts(t)))
   context.ports.cluster.watch = history
   const stop = new AbortController()
   const written: [number, string | undefined][] = []

@@ -1477,6 +1477,12 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["RecordInput"][];
+            /**
+             * @description `all` waits for every in-sync replica, in addition to a majority.
+             * @default majority
+             * @enum {string}
+             */
+            acks?: "majority" | "all";
             /** @description Makes retries safe. Without `gaps`, all records must go to one partition. */
             producer?: {
                 id: string;
@@ -2207,6 +2213,12 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["BinaryRecordInput"][];
+            /**
+             * @description `all` waits for every in-sync replica, in addition to a majority.
+             * @default majority
+             * @enum {string}
+             */
+            acks?: "majority" | "all";
             /** @description Makes retries safe. Without `gaps`, all records must go to one partition. */
             producer?: {
                 id: string;

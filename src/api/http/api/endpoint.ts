@@ -1,14 +1,12 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { RouteConfig, RouteHandler } from '@hono/zod-openapi'
 import type { Handler } from 'hono'
 
 import type { ErrorCode } from '../../../base/errors.ts'
-import type { ProduceParts } from '../../service/produce/plan.ts'
+import type { AccessRule } from '../../service/caller.ts'
 import type { BodyKind } from '../server/body-reader.ts'
-import type { AccessRule } from '../server/credentials.ts'
-import type { RequestContext } from '../server/context.ts'
-import type { Query } from '../server/request.ts'
+import type { Exchange } from '../server/context.ts'
+import { inputReader, type RouteInput } from './validation.ts'
 
 /** The OpenAPI description of an endpoint. `hide` keeps it out of the document. */
 export type Route = RouteConfig & {
@@ -23,19 +21,6 @@ export type Route = RouteConfig & {
   readonly problems?: readonly ErrorCode[]
 }
 
-/** One request and its response. Handlers get it as `c.env`. */
-export interface Exchange extends RequestContext {
-  readonly incoming: IncomingMessage
-  readonly outgoing: ServerResponse
-  /** The client waits for `100 Continue` before it sends the body. */
-  readonly awaitsContinue: boolean
-  /** The text of the parameters that the route declares. */
-  readonly query: Query
-  /** Empty unless the endpoint has `body`. */
-  readonly body: Buffer
-  readonly parts: ProduceParts
-}
-
 interface Definition {
   readonly route: Route
   /** The limit on read bytes slows the response down instead of rejecting the request. */
@@ -45,14 +30,9 @@ interface Definition {
   readonly body?: BodyKind | undefined
 }
 
-/** An endpoint that validates its own input, and writes its own response. */
-export interface NodeEndpoint extends Definition {
-  readonly handle: (
-    request: IncomingMessage,
-    response: ServerResponse,
-    context: RequestContext,
-    input: Exchange,
-  ) => Promise<void>
+/** An endpoint that needs nothing from Hono, so the dispatcher can call it directly. */
+export interface DirectEndpoint extends Definition {
+  readonly serve: (exchange: Exchange) => Promise<void>
 }
 
 interface HonoEndpoint extends Definition {
@@ -60,7 +40,7 @@ interface HonoEndpoint extends Definition {
 }
 
 /** Routing, the check of the caller, validation and the OpenAPI document all derive from this one definition. */
-export type Endpoint = HonoEndpoint | NodeEndpoint
+export type Endpoint = HonoEndpoint | DirectEndpoint
 
 /**
  * Defines an endpoint. `c.req.valid` returns what the route's schemas make of `param`, `query`, `header` and `json`, and
@@ -77,6 +57,22 @@ export function endpoint<R extends Route>({
     JSON_TYPES.includes(type),
   )
   return { ...definition, body: hasJsonBody ? 'admin' : undefined, handler: handle as Handler }
+}
+
+/** Like `endpoint`, for the requests that dispatch.ts lets bypass the app. The handler writes its own response. */
+export function directEndpoint<R extends Route>({
+  handle,
+  ...definition
+}: Pick<Definition, 'body'> & {
+  readonly route: R
+  readonly handle: (exchange: Exchange, input: RouteInput<R>) => Promise<void>
+}): DirectEndpoint {
+  const readInput = inputReader(definition.route)
+  return {
+    ...definition,
+    serve: (exchange) =>
+      handle(exchange, readInput(exchange.params, exchange.query, exchange.incoming.headers)),
+  }
 }
 
 /** Each route documents one of these types and accepts both. */

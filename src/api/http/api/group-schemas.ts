@@ -1,28 +1,38 @@
 import { z } from '@hono/zod-openapi'
 
-import { TOPIC_NAME } from '../../../base/topic.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
-import {
-  DELAY_MS_MAX,
-  MEMBER_NAME,
-  OFFSET_MAX,
-  RECORD_ID,
-  RELEASE_DELAY_MS,
-} from '../records/group-fields.ts'
+import type { RecordId } from '../../../services/groups/port/status.ts'
+import { DELAY_MS_MAX, RELEASE_DELAY_MS } from '../../service/groups/deliveries.ts'
+import { MEMBER_NAME } from '../../service/groups/lookup.ts'
+import { topicParams } from './parameters.ts'
+import { TOPIC_MISSING, UNREACHABLE } from './responses.ts'
 import { bounded, count, partitionNumber } from './schemas.ts'
 
 // The parts of consumer groups that both HTTP and WebSocket use.
 
+/** Fifteen digits are always a safe integer. */
+const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/
+
+/** The highest offset that `RECORD_ID` can name. */
+export const OFFSET_MAX = 10 ** 15 - 1
+
 export const groupNameSchema = z
   .string()
-  .regex(TOPIC_NAME)
+  .regex(TOPIC_NAME, TOPIC_NAME_HINT)
   .openapi({ description: 'The name of a consumer group.', example: 'mailer' })
 
-export const memberNameSchema = z.string().regex(MEMBER_NAME).openapi({
-  description:
-    'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
-  example: 'worker-1',
-})
+export const memberNameSchema = z
+  .string()
+  .regex(
+    MEMBER_NAME,
+    `Use 1 to ${GROUP_LIMITS.memberBytes} letters, digits, dots, underscores and dashes. Begin with a letter or a digit.`,
+  )
+  .openapi({
+    description:
+      'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
+    example: 'worker-1',
+  })
 
 export const groupModeSchema = z.enum(GROUP_MODES).openapi('GroupMode', {
   description:
@@ -74,3 +84,41 @@ export const fenceSchema = count('Grows whenever a partition of an ordered group
 
 export const FROM_DOC =
   'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'
+
+/** `text` has passed `recordIdSchema`. */
+export function parseRecordId(text: string): RecordId {
+  const [, partition, offset] = RECORD_ID.exec(text)!
+  return { partition: Number(partition), offset: Number(offset) }
+}
+
+export function parseFailure<Given extends { readonly record: string }>({ record, ...failure }: Given) {
+  return { ...parseRecordId(record), ...failure }
+}
+
+export const GROUP_PATH = '/v1/topics/{topic}/groups/{group}'
+
+export const groupParams = topicParams.extend({ group: groupNameSchema })
+
+/** The errors of every call to a group. */
+export const GROUP_CODES = [
+  ...TOPIC_MISSING,
+  'group-not-found',
+  'not-enough-in-sync',
+  ...UNREACHABLE,
+] as const
+
+export const POSITION_CODES = [
+  'invalid-offset',
+  'invalid-cursor',
+  'offset-trimmed',
+  'offset-out-of-range',
+  'replica-behind',
+  'replica-damaged',
+] as const
+
+export const CREATE_CODES = [
+  ...POSITION_CODES,
+  'group-config-differs',
+  'too-many-groups',
+  'upgrade-unfinished',
+] as const

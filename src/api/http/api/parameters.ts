@@ -1,18 +1,26 @@
 import { z } from '@hono/zod-openapi'
 
+import type { Freshness } from '../../../services/log/port/log.ts'
+import type { FreshnessOf } from '../../service/read/start.ts'
 import { topicNameSchema } from './schemas.ts'
 
-const partitionParameter = z
-  .string()
-  .regex(/^\d{1,5}$/, 'expected a partition number, such as 0')
-  .openapi({
-    type: 'integer',
-    format: 'int32',
-    minimum: 0,
-    maximum: 99_999,
-    description: 'The partition number, starting at 0.',
-    example: 0,
-  })
+/** The text of an integer from 0 to `max`. */
+export function wholeNumberText(max: number, message: string) {
+  return z
+    .string()
+    .regex(/^\d{1,16}$/, message)
+    .transform(Number)
+    .refine((value) => value <= max, message)
+}
+
+const partitionParameter = wholeNumberText(99_999, 'expected a partition number, such as 0').openapi({
+  type: 'integer',
+  format: 'int32',
+  minimum: 0,
+  maximum: 99_999,
+  description: 'The partition number, starting at 0.',
+  example: 0,
+})
 
 export const brokerParams = z.object({
   broker: z
@@ -23,17 +31,14 @@ export const brokerParams = z.object({
 export const topicParams = z.object({ topic: topicNameSchema })
 export const partitionParams = z.object({ topic: topicNameSchema, partition: partitionParameter })
 export const recordParams = partitionParams.extend({
-  offset: z
-    .string()
-    .regex(/^\d{1,16}$/)
-    .openapi({
-      type: 'integer',
-      format: 'int64',
-      minimum: 0,
-      maximum: Number.MAX_SAFE_INTEGER,
-      description: 'The offset of a record.',
-      example: 0,
-    }),
+  offset: wholeNumberText(Number.MAX_SAFE_INTEGER, 'Records are numbered from 0 in each partition.').openapi({
+    type: 'integer',
+    format: 'int64',
+    minimum: 0,
+    maximum: Number.MAX_SAFE_INTEGER,
+    description: 'The offset of a record.',
+    example: 0,
+  }),
 })
 
 /** An integer query parameter: a string on the wire, and an integer in the OpenAPI document. */
@@ -42,11 +47,8 @@ export function integerParameter(
   bounds: { readonly min: number; readonly max: number; readonly default?: number },
 ) {
   const expected = `expected an integer from ${bounds.min} to ${bounds.max}`
-  return z
-    .string()
-    .regex(/^\d{1,16}$/, expected)
-    .transform(Number)
-    .refine((value) => value >= bounds.min && value <= bounds.max, expected)
+  return wholeNumberText(bounds.max, expected)
+    .refine((value) => value >= bounds.min, expected)
     .optional()
     .openapi({
       type: 'integer',
@@ -58,9 +60,31 @@ export function integerParameter(
     })
 }
 
-export function durationParameter(description: string, example: string) {
-  return z.string().optional().openapi({ description, pattern: '^[0-9]+(ms|s)?$', example })
+/** `20s`, `500ms` or plain seconds, as milliseconds. */
+export function durationParameter(description: string, example: string, maxMs: number) {
+  const expected = `expected a duration of at most ${maxMs / 1000}s, such as 20s or 500ms`
+  return z
+    .string()
+    .regex(/^\d{1,9}(?:ms|s)?$/, expected)
+    .transform((text) => Number.parseInt(text) * (text.endsWith('ms') ? 1 : 1000))
+    .refine((valueMs) => valueMs <= maxMs, expected)
+    .optional()
+    .openapi({ type: 'string', description, pattern: '^[0-9]+(ms|s)?$', example })
 }
+
+/** `true` or `false`, which the OpenAPI document calls a boolean. */
+export function flagParameter(description: string) {
+  return z
+    .enum(['true', 'false'])
+    .transform((text) => text === 'true')
+    .optional()
+    .openapi({ type: 'boolean', description })
+}
+
+export const idempotencyKey = z
+  .string()
+  .regex(/^[\x21-\x7e]{1,255}$/, 'Use 1 to 255 visible ASCII characters, such as a UUID.')
+  .optional()
 
 export function booleanParameter(description: string, byDefault: 'true' | 'false') {
   return z.enum(['true', 'false']).optional().openapi({ description, default: byDefault })
@@ -108,14 +132,34 @@ export const consistency = z
 export const readAfter = z.object({
   'read-after': z
     .string()
+    .transform((list) =>
+      list.split(',').map((position) => /^(\d{1,5})@(\d{1,16})$/.exec(position.trim())?.slice(1).map(Number)),
+    )
+    .refine(
+      (positions) => positions.every((position) => Number.isSafeInteger(position?.[1])),
+      'List partition@offset from your receipts, for example 0@17,1@3.',
+    )
     .optional()
     .openapi({
+      type: 'string',
       description:
         'A comma-separated list of partition@offset from receipts. The read waits for these records, so you can ' +
         'read your own writes on any broker.',
       example: '0@17',
     }),
 })
+
+/** What `consistency` and Read-After require in each partition. Partitions that are not read are ignored. */
+export function freshnessOf(
+  { consistency: level = 'local' }: { readonly consistency?: Freshness['consistency'] | undefined },
+  { 'read-after': positions }: z.output<typeof readAfter>,
+): FreshnessOf {
+  if (positions === undefined) return () => (level === 'local' ? undefined : { consistency: level })
+  const after = new Map<number, number>()
+  for (const [partition, offset] of positions as [number, number][])
+    after.set(partition, Math.max(offset, after.get(partition) ?? 0))
+  return (partition) => ({ consistency: level, afterOffset: after.get(partition) })
+}
 
 export const linearizable = booleanParameter(
   '`true` checks with a majority first, so the result is at least as recent as every earlier response.',

@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
-import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
+import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
 import { parseTimestamp } from '../records/timestamp.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
@@ -105,6 +105,15 @@ export function listSchema<Item extends z.ZodType>(item: Item) {
       .describe('The `pageToken` for the next page. Omitted on the last page.'),
   })
 }
+
+export const acksSchema = z.enum(['majority', 'all']).openapi({
+  description: '`all` waits for every in-sync replica, in addition to a majority.',
+  default: 'majority',
+})
+
+export const producerIdSchema = z
+  .string()
+  .regex(/^[\x21-\x7e]{1,64}$/, 'Use 1 to 64 visible ASCII characters.')
 
 export const receiptSchema = z
   .object({

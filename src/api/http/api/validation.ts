@@ -1,9 +1,11 @@
-import { z } from '@hono/zod-openapi'
+import type { IncomingHttpHeaders } from 'node:http'
+import { z, type RouteConfig } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
 import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
+import { SynodError } from '../../../base/errors.ts'
 import { beforeValidation } from '../records/before-validation.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
+import type { Query } from '../server/request.ts'
 
 /** Errors in the structure of a body are reported before errors in its values. */
 const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
@@ -17,6 +19,49 @@ interface FieldError {
   readonly detail: string
 }
 
+type Output<R extends RouteConfig, Part extends string> =
+  R['request'] extends Record<Part, infer Schema> ? z.output<Schema> : object
+
+/** What the schemas of a route make of a request, apart from its body. */
+export interface RouteInput<R extends RouteConfig> {
+  readonly params: Output<R, 'params'>
+  readonly query: Output<R, 'query'>
+  readonly headers: Output<R, 'headers'>
+}
+
+export function paramNamesOf({ path }: RouteConfig): string[] {
+  return Array.from(path.matchAll(/\{(\w+)\}/g), ([, name]) => name!)
+}
+
+export function queryNamesOf({ request }: RouteConfig): string[] {
+  return request?.query instanceof z.ZodObject ? Object.keys(request.query.shape) : []
+}
+
+/** Returns the function that applies a route's schemas. An empty query costs it nothing. Errors: 'invalid-parameter'. */
+export function inputReader<R extends RouteConfig>(
+  route: R,
+): (params: readonly string[], query: Query, headers: IncomingHttpHeaders) => RouteInput<R> {
+  const [paramsOf, queryOf, headersOf] = (['params', 'query', 'headers'] as const).map((part) => {
+    const schema = route.request?.[part]
+    return (given: Readonly<Record<string, unknown>>) =>
+      schema instanceof z.ZodObject ? validateParameters(schema, given) : {}
+  })
+  const names = paramNamesOf(route)
+  let emptyQuery: object | undefined
+  return (params, query, headers) => {
+    const named: Record<string, unknown> = {}
+    for (let index = 0; index < names.length; index++) named[names[index]!] = params[index]
+    return {
+      query: query.size === 0 ? (emptyQuery ??= queryOf!({})) : queryOf!(Object.fromEntries(query)),
+      params: paramsOf!(named),
+      headers: headersOf!(headers),
+    } as RouteInput<R>
+  }
+}
+
+/** The parameters whose value is a name. */
+const NAMES = ['topic', 'group', 'member']
+
 /** Replaces zod's own messages, which speak of patterns and types. */
 const NO_MESSAGE = { error: () => '' }
 
@@ -24,7 +69,7 @@ const NO_MESSAGE = { error: () => '' }
  * Validates the path parameters, the query or the headers of a request. The message of the failed check becomes the hint:
  * either a sentence, or 'expected …'. Errors: 'invalid-parameter'.
  */
-export function validateParameters<Schema extends z.ZodType<object>>(
+function validateParameters<Schema extends z.ZodType<object>>(
   schema: Schema,
   given: Readonly<Record<string, unknown>>,
 ): z.output<Schema> {
@@ -40,7 +85,7 @@ export function validateParameters<Schema extends z.ZodType<object>>(
   const detail =
     text === undefined
       ? `The parameter '${name}' is missing.`
-      : `'${text.slice(0, 260)}' is not a valid value for '${name}'.`
+      : `'${text.slice(0, 260)}' is not a valid ${NAMES.includes(name) ? `${name} name` : `value for '${name}'`}.`
   throw new SynodError('invalid-parameter', detail, { hint })
 }
 

@@ -1,9 +1,8 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { Feed } from '../../../services/insight/port/feed.ts'
+import type { AccessRule, Caller } from '../../service/caller.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
-import type { AccessRule } from '../server/credentials.ts'
-import type { RequestContext } from '../server/context.ts'
 
 /** A rough size of an event, for the scheduler. */
 const EVENT_BYTES = 200
@@ -28,7 +27,7 @@ export interface FeedDefinition {
   /** The schema of each type of event, by its name in the API documents. */
   readonly schemas: Readonly<Record<string, z.ZodType>>
   /** It reports a bad request or a missing topic by throwing before its first batch. */
-  open(context: RequestContext, request: FeedRequest, signal: AbortSignal): Feed<EventJson>
+  open(caller: Caller, request: FeedRequest, signal: AbortSignal): Feed<EventJson>
 }
 
 /** A connection to a client. */

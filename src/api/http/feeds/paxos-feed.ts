@@ -73,7 +73,7 @@ export const PAXOS_FEED: FeedDefinition = {
     if (name === undefined || partition === undefined)
       throw new SynodError('invalid-field', 'The feed `paxos` needs a `topic` and a `partition`.')
     const topic = await findTopic(context, name)
-    const batches = context.ports.topics.trace(topic, findPartition(topic, String(partition)), slot)
+    const batches = context.ports.topics.trace(topic, findPartition(topic, partition), slot)
     const place = context.account.take('paxosFeeds', 1)
     try {
       let isFirst = true

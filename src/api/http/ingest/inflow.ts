@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { Timers } from '../../../base/time/clock.ts'
-import type { RequestContext } from '../server/context.ts'
+import type { Exchange, RequestContext } from '../server/context.ts'
 
 /** An ingest that makes no progress for this long can be evicted from a full pool. */
 const STALLED_MS = 1_000
@@ -13,8 +13,6 @@ const STALLED_MS = 1_000
  * client does not read its receipts, or the caller has used up its limit.
  */
 export class Inflow {
-  /** From `watchRequest`. */
-  readonly ended: AbortSignal
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   readonly #context: RequestContext
@@ -31,21 +29,15 @@ export class Inflow {
   #resolve: (() => void) | undefined
   readonly #wake = (): void => this.wake()
 
-  constructor(
-    request: IncomingMessage,
-    response: ServerResponse,
-    context: RequestContext,
-    { timers, ended }: { readonly timers: Timers; readonly ended: AbortSignal },
-  ) {
-    this.ended = ended
+  constructor(context: Exchange) {
+    const { incoming: request, outgoing: response } = context
     this.#request = request
     this.#response = response
     this.#context = context
-    this.#timers = timers
-    this.#claim = context.pools.ingests.claim(context.meter.holder)
+    this.#timers = context.options.timers
+    this.#claim = context.service.pools.ingests.claim(context.meter.holder)
     request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
     response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
-    ended.addEventListener('abort', this.#wake)
   }
 
   get isClientGone(): boolean {
@@ -72,7 +64,7 @@ export class Inflow {
       else this.#checkTime(() => lineTimeout(this.#context.options.bodyTimeoutMs))
       return 'none'
     }
-    const { ingests } = this.#context.pools
+    const { ingests } = this.#context.service.pools
     if (!this.#claim.take(chunk.byteLength)) {
       this.#chunk = chunk
       this.#checkTime(() => ingests.overloaded())
@@ -109,10 +101,9 @@ export class Inflow {
     if (this.#isOver) return
     this.#isOver = true
     this.#claim.release()
-    this.#context.pools.ingests.offRoom(this.#wake)
+    this.#context.service.pools.ingests.offRoom(this.#wake)
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
-    this.ended.removeEventListener('abort', this.#wake)
   }
 
   /** Whether the caller has used up its limit on produced bytes. The end of the body need not wait for that. */

@@ -1,14 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
-import type { Claim, Pool } from '../../../base/pools/pool.ts'
 import { jsonLine } from '../../../base/json-line.ts'
-import type { Problem } from '../problem.ts'
+import type { Claim, Pool } from '../../../base/pools/pool.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
-import { abortWithProblem, sendProblem, streamHeaders } from '../server/response.ts'
+import type { Pools } from '../../service/resources/pools.ts'
+import type { Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
+import { abortWithProblem, sendProblem, streamHeaders } from '../server/response.ts'
 
-interface ResponseParts extends Pick<RequestContext, 'options' | 'pools' | 'account'> {
+interface ResponseParts extends Pick<RequestContext, 'options' | 'account'> {
+  readonly pools: Pools
   readonly timers: Timers
   /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
   readonly wantsReceipts: boolean

@@ -1,6 +1,7 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
-import { SynodError } from '../../../base/errors.ts'
+import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
+import { SynodError } from '../../../base/errors.ts'
 import {
   CONTENT_TYPE_BYTES_MAX,
   isFieldGiven,
@@ -8,21 +9,18 @@ import {
   type RecordHeader,
 } from '../../../services/log/port/record.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
-import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
-import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import {
+  BATCH_RECORDS_MAX,
   checkHeaders,
   checkUnicode,
   isHeaderText,
-  isJsonType,
-  parseBase64,
-  parseKey,
   RECORD_HEADERS_MAX,
   type MakeError,
-} from './record-draft.ts'
+} from '../../service/produce/record-limits.ts'
+import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
+import { isJsonType, parseBase64, parseKey } from './record-draft.ts'
 import { parseTimestamp } from './timestamp.ts'
 
-export const BATCH_RECORDS_MAX = 1_000
 const RECORD_FIELDS = [
   'key',
   'keyBase64',

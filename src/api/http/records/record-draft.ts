@@ -1,24 +1,19 @@
 import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 
-import { asBuffer } from '../../../base/codec/bytes.ts'
-import { requireLevel, SynodError } from '../../../base/errors.ts'
+import { SynodError } from '../../../base/errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
-import type { Query } from '../server/request.ts'
+import {
+  checkHeaders,
+  checkKey,
+  RECORD_HEADERS_MAX,
+  type MakeError,
+} from '../../service/produce/record-limits.ts'
+import type { Exchange } from '../server/context.ts'
 import { checkJson, isJsonContainer, withoutBom } from './json-slices.ts'
-import { parseTimestamp } from './timestamp.ts'
-
-export const KEY_BYTES_MAX = 4_096
-export const RECORD_HEADERS_MAX = 64
-export const RECORD_HEADERS_BYTES_MAX = 8_192
 
 const HEADER_PREFIX = 'record-header-'
-const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}$/
-/** HTTP headers cannot contain control characters other than tab. */
-// eslint-disable-next-line no-control-regex
-const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
 const ASCII = /^[\t\u0020-\u007e]*$/
-const LONE_SURROGATE = /\p{Surrogate}/u
 /** The default of `curl -d`. It says nothing about the value. */
 const CURL_DEFAULT_TYPE = 'application/x-www-form-urlencoded'
 
@@ -52,20 +47,17 @@ export function valueOfBody(
 }
 
 /** The record of a request whose body is the value. Errors: 'invalid-parameter', 'malformed-json'. */
-export function draftFromRequest(request: IncomingMessage, body: Buffer, query: Query): RecordDraft {
-  const { headers } = request
+export function draftFromRequest(
+  { incoming, body }: Pick<Exchange, 'incoming' | 'body'>,
+  query: { readonly key?: string | undefined; readonly keyBase64?: string | undefined },
+  timestampMs: number | undefined,
+): RecordDraft {
+  const { headers } = incoming
   const contentType = namedContentType(headers['content-type'])
-  const timestamp = headers['record-timestamp']
-  const timestampMs = typeof timestamp === 'string' ? parseTimestamp(timestamp) : undefined
-  if (timestamp !== undefined && timestampMs === undefined)
-    throw invalid(
-      `Record-Timestamp '${String(timestamp)}' is not an RFC 3339 time from 1970 to 9999.`,
-      'Write it as 2026-01-31T12:00:00.000Z.',
-    )
   if ((headers['record-key'] ?? headers['record-key-base64']) !== undefined)
     throw invalid('The key belongs in the query, not in a Record-Key header.', 'Use …/records?key=ada.')
   // A '+' that was not percent-encoded arrives as a space.
-  const key = parseKey(query.get('key'), query.get('keyBase64')?.replaceAll(' ', '+'), invalid)
+  const key = parseKey(query.key, query.keyBase64?.replaceAll(' ', '+'), invalid)
   const { form, value } = valueOfBody(body, contentType)
   return {
     form,
@@ -73,7 +65,7 @@ export function draftFromRequest(request: IncomingMessage, body: Buffer, query: 
     value,
     contentType: contentType === undefined ? undefined : fromWire(contentType),
     timestampMs,
-    headers: recordHeaders(request),
+    headers: recordHeaders(incoming),
   }
 }
 
@@ -110,13 +102,6 @@ function parseHeaderList(list: string): RecordHeader[] {
   })
 }
 
-/** Whether an HTTP header can contain the value. */
-export function isHeaderText(value: TextOrBytes): boolean {
-  return typeof value === 'string'
-    ? !CONTROL.test(value)
-    : isUtf8(value) && !CONTROL.test(asBuffer(value).toString())
-}
-
 /** Node decodes header bytes as Latin-1, but most clients send UTF-8. */
 function fromWire(text: string): string {
   if (ASCII.test(text)) return text
@@ -127,17 +112,6 @@ function fromWire(text: string): string {
 /** Makes Node write a header value as UTF-8. */
 export function toWire(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
-}
-
-export type MakeError = (detail: string, hint: string) => SynodError
-
-/** UTF-8 cannot encode a lone surrogate. Storing a replacement character would silently change the text. */
-export function checkUnicode(text: TextOrBytes, makeError: MakeError): void {
-  if (typeof text === 'string' && LONE_SURROGATE.test(text))
-    throw makeError(
-      'The text is not valid Unicode.',
-      'Remove the lone surrogate, or send the bytes as base64.',
-    )
 }
 
 /** Strict, because Node silently skips invalid characters. */
@@ -157,57 +131,6 @@ export function parseKey(
   const key = base64 === undefined ? text : parseBase64(base64, makeError)
   if (key !== undefined) checkKey(key, makeError)
   return key
-}
-
-export function checkKey(key: TextOrBytes, makeError: MakeError): void {
-  checkUnicode(key, makeError)
-  const byteCount = Buffer.byteLength(key)
-  if (byteCount > KEY_BYTES_MAX)
-    throw makeError(
-      `The key has ${byteCount} bytes.`,
-      `A key has at most ${KEY_BYTES_MAX} bytes: put the rest into the value.`,
-    )
-}
-
-export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeError): void {
-  if (pairs.length > RECORD_HEADERS_MAX)
-    throw makeError('The record has too many headers.', `A record has at most ${RECORD_HEADERS_MAX} headers.`)
-  let byteCount = 0
-  for (const [name, value] of pairs) {
-    if (!HEADER_NAME.test(name))
-      throw makeError(
-        `'${name.slice(0, 130)}' is not a valid header name.`,
-        'Use letters, digits and dashes, at most 128.',
-      )
-    checkUnicode(value, makeError)
-    byteCount += name.length + Buffer.byteLength(value)
-  }
-  if (byteCount > RECORD_HEADERS_BYTES_MAX)
-    throw makeError(
-      `The record's headers have ${byteCount} bytes.`,
-      `The limit is ${RECORD_HEADERS_BYTES_MAX} bytes for all headers together.`,
-    )
-}
-
-/** The size that `recordBytesMax` limits: key, value and headers. */
-export function draftBytes(draft: RecordDraft): number {
-  let byteCount = draft.value.byteLength + (draft.key === undefined ? 0 : Buffer.byteLength(draft.key))
-  for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value)
-  return byteCount
-}
-
-/**
- * Brokers at feature level 1 cannot return binary keys and headers intact, and would compute a different
- * `contentChecksum` for header names with capitals. Errors: 'upgrade-unfinished'.
- */
-export function draftsAtLevel(level: number, drafts: readonly RecordDraft[]): readonly RecordDraft[] {
-  if (level >= 2) return drafts
-  return drafts.map((draft) => {
-    const { key, headers } = draft
-    if ((typeof key === 'object' && !isUtf8(key)) || !headers.every(([, value]) => isHeaderText(value)))
-      requireLevel(level, 2, 'A binary key or header')
-    return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
-  })
 }
 
 function invalid(detail: string, hint: string): SynodError {

@@ -110,3 +110,8 @@ function joinValues(first: TextOrBytes, second: TextOrBytes): TextOrBytes {
 function objectMember(name: string, members: readonly string[]): string {
   return members.length === 0 ? '' : `,"${name}":{${members.join(',')}}`
 }
+
+/** Adds members to a JSON object without parsing it, which would change a record's value. Neither may be empty. */
+export function withMembers(json: string, members: object): string {
+  return `${json.slice(0, -1)},${JSON.stringify(members).slice(1)}`
+}

@@ -1,7 +1,8 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 
 import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
-import { isHeaderText, toWire } from './record-draft.ts'
+import { isHeaderText } from '../../service/produce/record-limits.ts'
+import { toWire } from './record-draft.ts'
 import { base64Of } from './record-json.ts'
 import { timeText } from './timestamp.ts'
 

@@ -111,7 +111,7 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       const { cluster } = c.env.ports
       const { id } = namedMember(cluster.brokers(), c.req.valid('param').broker)
       const { isSafe, metadata, internalTopics, partitionCounts, examples } =
-        await c.env.queues.stopChecks.run(c.env.meter.holder, () => cluster.checkStop(id))
+        await c.env.service.queues.stopChecks.run(c.env.meter.holder, () => cluster.checkStop(id))
       const { spare, 'no-spare': noSpare, unknown, stops } = partitionCounts
       const partitions = { spare, noSpare, unknown, stops }
       return c.json({ safe: isSafe, metadata, internalTopics, partitions, examples: [...examples] }, 200)

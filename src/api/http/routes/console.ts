@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
 import { SynodError } from '../../../base/errors.ts'
-import { ALREADY_SENT, endpoint, type Endpoint, type Exchange, type Route } from '../api/endpoint.ts'
+import { ALREADY_SENT, endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import type { Provider, Served } from '../docs/served.ts'
-import { clusterName, type GatewayContext } from '../server/context.ts'
+import { clusterName, type Exchange, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
 
 export const CONSOLE_PATH = '/console/'
@@ -71,7 +71,7 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-export function servedOf({ ports, options }: GatewayContext): Served {
+export function servedOf({ ports, options }: RequestContext): Served {
   const { cluster, access } = ports
   // Pages need no credentials, and only the console needs the members.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)

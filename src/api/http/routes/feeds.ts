@@ -1,18 +1,17 @@
 import { z } from '@hono/zod-openapi'
 
 import { jsonLine } from '../../../base/json-line.ts'
-import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
-import { ALREADY_SENT, endpoint, type Endpoint, type Exchange, type Route } from '../api/endpoint.ts'
+import { ALREADY_SENT, endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { ticket } from '../api/parameters.ts'
 import { textResponse } from '../api/responses.ts'
 import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '../feeds/feed.ts'
 import { afterSchema } from '../feeds/feeds.ts'
+import type { Exchange } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
-import { describeError } from '../server/rejection.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
-import { watchRequest } from '../../service/shared/long-requests.ts'
+import { describeError } from '../server/rejection.ts'
 
 const HEARTBEAT_MS = 15_000
 
@@ -64,13 +63,13 @@ export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
 
 async function serve(feed: FeedDefinition, context: Exchange, asked: FeedRequest): Promise<void> {
   const { meter, incoming: request, outgoing: response } = context
-  const ended = watchRequest(context, response, 'stream')
+  const ended = context.openStream()
   const stop = new AbortController()
   const left = disconnectSignal(response)
   for (const signal of [ended, left]) signal.addEventListener('abort', () => stop.abort())
   if (ended.aborted || left.aborted) stop.abort()
   if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
-  const heartbeat = new Ticker(SYSTEM_CLOCK, HEARTBEAT_MS, () => {
+  const heartbeat = new Ticker(context.options.timers, HEARTBEAT_MS, () => {
     if (response.headersSent && !response.writableNeedDrain) response.write(': hb\n\n')
   })
   const sink: FeedSink = {
@@ -91,7 +90,7 @@ async function serve(feed: FeedDefinition, context: Exchange, asked: FeedRequest
     response.end()
   } catch (error) {
     if (!response.headersSent) throw error
-    endWithRetry(response, describeError(context, error, false))
+    endWithRetry(response, describeError(context, error))
   } finally {
     heartbeat.stop()
   }

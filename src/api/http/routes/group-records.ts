@@ -14,19 +14,19 @@ import {
 } from '../../../services/groups/port/status.ts'
 import type { Log } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
-import { ALREADY_SENT, endpoint, type Endpoint, type Exchange } from '../api/endpoint.ts'
-import { recordIdsSchema } from '../api/group-schemas.ts'
+import { recordIdText } from '../../service/groups/deliveries.ts'
+import { findGroupRef, type GroupName } from '../../service/groups/lookup.ts'
+import { ONE_BATCH, trimmedTo } from '../../service/log-reads.ts'
+import { PAGE_BYTES, PageItems } from '../../service/read/page.ts'
+import { encodingTurn } from '../../service/read/scheduler.ts'
+import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
+import { GROUP_CODES, GROUP_PATH, groupParams, parseRecordId, recordIdsSchema } from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
-import { encodeFairly } from '../../service/read/scheduler.ts'
-import { trimmedTo } from '../../service/read/start.ts'
-import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
-import { parseRecordId, recordIdText, withMembers } from '../records/group-fields.ts'
-import { PAGE_BYTES, PageLines } from '../records/page-bounds.ts'
-import { recordJson } from '../records/record-json.ts'
+import { recordJson, withMembers } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
-import { logOf } from '../server/context.ts'
+import type { Exchange } from '../server/context.ts'
 import { reserveUntilSent, sendJson } from '../server/response.ts'
 import { failuresShape } from './group-status.ts'
 
@@ -131,7 +131,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       responses: listResponses,
       problems: LIST_CODES,
     },
-    handle: (c) => list(c.env, c.req.valid('query')),
+    handle: (c) => list(c.env, c.req.valid('param'), c.req.valid('query')),
   }),
   endpoint({
     route: {
@@ -146,7 +146,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       responses: listResponses,
       problems: LIST_CODES,
     },
-    handle: (c) => list(c.env, { ...c.req.valid('query'), state: 'parked' }),
+    handle: (c) => list(c.env, c.req.valid('param'), { ...c.req.valid('query'), state: 'parked' }),
   }),
   endpoint({
     route: {
@@ -164,7 +164,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       problems: GROUP_CODES,
     },
     handle: async (c) => {
-      const ref = await groupRef(c.env)
+      const ref = await findGroupRef(c.env, c.req.valid('param'))
       const { errors, total, open } = await c.env.ports.groups.errors(ref, c.req.valid('query').state)
       c.env.meter.payPartitions(ref.topic.partitions.length)
       c.env.meter.payScan(open)
@@ -192,19 +192,23 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const body = c.req.valid('json')
       const selection = selectionOf(body)
-      const changed = await c.env.ports.groups.act(await groupRef(c.env), body.action, selection)
+      const changed = await c.env.ports.groups.act(
+        await findGroupRef(c.env, c.req.valid('param')),
+        body.action,
+        selection,
+      )
       c.env.meter.payScan(changed)
       return c.json({ changed }, 200)
     },
   }),
 ]
 
-async function list(context: Exchange, query: z.infer<typeof recordListQuery>) {
+async function list(context: Exchange, name: GroupName, query: z.infer<typeof recordListQuery>) {
   const { meter, ports, principal, outgoing: response } = context
   const { state, error, limit = LIST_LIMIT.default, pageToken } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split(':')
   const after = key && { delivery: Number(key[0]), ...parseRecordId(key[1]!) }
-  const ref = await groupRef(context)
+  const ref = await findGroupRef(context, name)
   const mayRead = permits(principal.grants, 'read', { topic: ref.topic.name })
   if (mayRead) meter.check('readBytesPerSecond')
   const {
@@ -214,22 +218,22 @@ async function list(context: Exchange, query: z.infer<typeof recordListQuery>) {
   } = await ports.groups.records(ref, { state, error, after, limit: limit + 1 })
   meter.payPartitions(ref.topic.partitions.length)
   meter.payScan(open)
-  const page = new PageLines({ recordsMax: limit, bytesMax: PAGE_BYTES.default })
-  const read = recordReader(logOf(context), ref.topic)
+  const page = new PageItems<string>({ recordsMax: limit, bytesMax: PAGE_BYTES.default })
+  const read = recordReader(context.log, ref.topic)
   for (const each of found) {
     if (page.isFull || response.destroyed) break
     const record = mayRead ? await read(each) : undefined
-    const encode = () => itemJson(ref.topic.name, each, record ?? (mayRead ? 'trimmed' : 'hidden'))
-    page.add(await encodeFairly(context.account, record?.value.byteLength ?? 0, encode))
+    await encodingTurn(context.account, record?.value.byteLength ?? 0)
+    page.add(itemJson(ref.topic.name, each, record ?? (mayRead ? 'trimmed' : 'hidden')))
   }
   if (response.destroyed) return ALREADY_SENT
   const nextPageToken = pageTokenAfter(
     found,
-    page.lines.length,
+    page.items.length,
     (each) => `${each.delivery ?? 0}:${recordIdText(each)}`,
   )
-  const body = withMembers(`{"items":[${page.lines.join(',')}]}`, { total, nextPageToken })
-  reserveUntilSent(context, response, body.length)
+  const body = withMembers(`{"items":[${page.items.join(',')}]}`, { total, nextPageToken })
+  reserveUntilSent(context, body.length)
   if (mayRead) meter.pay('readBytesPerSecond', Buffer.byteLength(body))
   sendJson(response, 200, body)
   return ALREADY_SENT
@@ -242,9 +246,8 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
     const find = () => last.records.find((record) => record.offset === offset)
     if (last.partition === partition && find() !== undefined) return find()
     const freshness = { consistency: 'local', afterOffset: offset } as const
-    const bounds = { fromOffset: offset, recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined }
     try {
-      const { batches } = await log.read({ topic, partition, freshness, ...bounds })
+      const { batches } = await log.read({ topic, partition, freshness, fromOffset: offset, ...ONE_BATCH })
       last = { partition, records: batches[0]?.records ?? [] }
       const record = find()
       if (record !== undefined) return record

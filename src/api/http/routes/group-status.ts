@@ -8,16 +8,23 @@ import {
   type GroupStatus,
   type GroupSummary,
 } from '../../../services/groups/port/status.ts'
+import { recordIdText } from '../../service/groups/deliveries.ts'
+import { findGroupRef } from '../../service/groups/lookup.ts'
+import { findTopic } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { memberNameSchema, positionShape, recordIdSchema } from '../api/group-schemas.ts'
+import {
+  GROUP_CODES,
+  GROUP_PATH,
+  groupParams,
+  memberNameSchema,
+  positionShape,
+  recordIdSchema,
+} from '../api/group-schemas.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../api/schemas.ts'
-import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from '../groups/group-ref.ts'
-import { recordIdText } from '../records/group-fields.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findTopic } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './groups.ts'
 
@@ -222,7 +229,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
       problems: GROUP_CODES,
     },
     handle: async (c) => {
-      const ref = await groupRef(c.env)
+      const ref = await findGroupRef(c.env, c.req.valid('param'))
       c.env.meter.payPartitions(ref.topic.partitions.length)
       const status = await c.env.ports.groups.describe(ref)
       c.header('ETag', groupEtag(ref, status))
@@ -245,7 +252,7 @@ export const GROUP_STATUS_ENDPOINTS: readonly Endpoint[] = [
       problems: GROUP_CODES,
     },
     handle: async (c) => {
-      const found = await c.env.ports.groups.lagSamples(await groupRef(c.env))
+      const found = await c.env.ports.groups.lagSamples(await findGroupRef(c.env, c.req.valid('param')))
       const samples = found.map(({ atMs, lag, members }) => ({ at: timeText(atMs), lag, members }))
       return c.json({ intervalMs: LAG_HISTORY.intervalMs, samples }, 200)
     },

@@ -7,13 +7,21 @@ import { authorize } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
+import type { Caller } from '../../service/caller.ts'
+import { findGroupRef, fullGroupId, resolvePositions, type GroupName } from '../../service/groups/lookup.ts'
+import { findPartition, topicNotFound } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import {
+  CREATE_CODES,
   FROM_DOC,
+  GROUP_CODES,
+  GROUP_PATH,
   groupModeSchema,
   groupNameSchema,
+  groupParams,
   memberNameSchema,
+  POSITION_CODES,
   positionShape,
 } from '../api/group-schemas.ts'
 import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
@@ -25,17 +33,7 @@ import {
   settingsShape,
   topicNameSchema,
 } from '../api/schemas.ts'
-import { fullGroupId, resolvePositions } from '../../service/groups/lookup.ts'
-import {
-  CREATE_CODES,
-  GROUP_CODES,
-  GROUP_PATH,
-  groupParams,
-  groupRef,
-  POSITION_CODES,
-} from '../groups/group-ref.ts'
-import { namedPartition, topicNotFound } from '../../service/topics.ts'
-import type { LookupContext, RequestContext } from '../server/context.ts'
+import type { RequestContext } from '../server/context.ts'
 
 const configShape = settingsShape(groupSettings)
 const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
@@ -130,7 +128,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { groups } = c.env.ports
       const { mode, from, config } = c.req.valid('json')
-      const ref = await groupRef(c.env)
+      const ref = await findGroupRef(c.env, c.req.valid('param'))
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const existing = await groups.find(ref)
       if (existing !== undefined) c.env.changes?.delete('from')
@@ -165,7 +163,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
-      const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
       const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', groupEtag(ref, group))
@@ -188,7 +186,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, 'etag-mismatch'],
     },
     handle: async (c) => {
-      const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
       await c.env.ports.groups.delete(ref, ifRevision)
       return c.body(null, 204)
     },
@@ -207,7 +205,10 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       problems: [...GROUP_CODES, 'not-found'],
     },
     handle: async (c) => {
-      await c.env.ports.groups.removeMember(await groupRef(c.env), c.req.valid('param').member)
+      await c.env.ports.groups.removeMember(
+        await findGroupRef(c.env, c.req.valid('param')),
+        c.req.valid('param').member,
+      )
       return c.body(null, 204)
     },
   }),
@@ -233,7 +234,11 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { groups } = c.env.ports
       const body = c.req.valid('json')
-      const { ref, group, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      const { ref, group, ifRevision } = await groupToChange(
+        c.env,
+        c.req.valid('param'),
+        c.req.header('if-match'),
+      )
       const seek = await targetsOf(c.env, ref.topic, body)
       const altered =
         body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
@@ -254,13 +259,14 @@ export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision
 
 /**
  * Finds the group that a request changes. The shard checks `ref.id` and `ifRevision` again when it applies the change.
- * Errors: 'group-not-found', 'etag-mismatch', and those of `groupRef`.
+ * Errors: 'group-not-found', 'etag-mismatch', and those of `findGroupRef`.
  */
 async function groupToChange(
   context: RequestContext,
+  name: GroupName,
   ifMatchHeader: string | undefined,
 ): Promise<{ ref: GroupRef; group: GroupInfo; ifRevision: number | undefined }> {
-  const ref = await groupRef(context)
+  const ref = await findGroupRef(context, name)
   const group = await context.ports.groups.find(ref)
   if (group === undefined)
     throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
@@ -292,11 +298,11 @@ async function checkedConfig(
 }
 
 async function targetsOf(
-  context: LookupContext,
+  context: Caller,
   topic: Topic,
   { to, partitions }: z.infer<typeof seekSchema>,
 ): Promise<GroupPosition[]> {
-  const chosen = partitions?.map((partition) => namedPartition(topic, partition))
+  const chosen = partitions?.map((partition) => findPartition(topic, partition))
   const positions = await resolvePositions(context, topic, to, chosen)
   if (!to.includes('@')) return positions
   // A read starts the other partitions at their earliest record. Here that would repeat all their work.

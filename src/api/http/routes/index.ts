@@ -5,9 +5,6 @@ import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
 import { asyncapiDocument } from '../docs/asyncapi.ts'
 import { openapiDocument, toYaml } from '../docs/document.ts'
-import { WORKER_ENDPOINTS } from './workers.ts'
-import { PRODUCE_ENDPOINTS } from './produce.ts'
-import { READ_ENDPOINTS } from './record-pages.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
 import { BROKER_ENDPOINTS } from './brokers.ts'
 import { CLUSTER_ENDPOINTS } from './cluster.ts'
@@ -22,9 +19,13 @@ import { OPERATION_ENDPOINTS } from './operations.ts'
 import { PAGE_ENDPOINTS } from './pages.ts'
 import { PARTITION_ENDPOINTS } from './partitions.ts'
 import { PROBE_ENDPOINTS } from './probes.ts'
+import { PRODUCE_ENDPOINTS } from './produce.ts'
+import { RECORD_PAGE_ENDPOINTS } from './record-pages.ts'
+import { STREAM_ENDPOINTS } from './record-streams.ts'
 import { STATISTICS_ENDPOINTS } from './statistics.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 import { TOPIC_ENDPOINTS } from './topics.ts'
+import { WORKER_ENDPOINTS } from './workers.ts'
 
 // Each document is built on first use.
 let openapi: Record<string, unknown> | undefined
@@ -36,7 +37,8 @@ export const ENDPOINTS: readonly Endpoint[] = [
   LIST_TOPICS_ENDPOINT,
   ...TOPIC_ENDPOINTS,
   ...PRODUCE_ENDPOINTS,
-  ...READ_ENDPOINTS,
+  ...RECORD_PAGE_ENDPOINTS,
+  ...STREAM_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
   ...WORKER_ENDPOINTS,

@@ -3,13 +3,14 @@ import { etag } from 'hono/etag'
 
 import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { hintUrl } from '../../service/caller.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
-import { clusterName, hintUrl, type RequestContext } from '../server/context.ts'
+import { clusterName, type RequestContext } from '../server/context.ts'
 import {
+  CONSOLE_PATH,
   builtFile,
   builtFileNames,
-  CONSOLE_PATH,
   escapeHtml,
   pagePolicy,
   pageRoute,

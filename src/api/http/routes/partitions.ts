@@ -5,6 +5,8 @@ import { inSyncNeeded } from '../../../base/majority.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import { findTarget } from '../../service/read/start.ts'
+import { findPartition, findTopic } from '../../service/topics.ts'
 import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
@@ -18,10 +20,8 @@ import {
 } from '../api/responses.ts'
 import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
 import { PAXOS_FEED, SLOT_DESCRIPTION, SLOTS } from '../feeds/paxos-feed.ts'
-import { findTarget } from '../follow/target.ts'
 import { timeText } from '../records/timestamp.ts'
-import { findPartition, findTopic } from '../../service/topics.ts'
-import { logOf, type RequestContext } from '../server/context.ts'
+import type { RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
 import { feedEndpoint } from './feeds.ts'
 
@@ -157,15 +157,17 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       ],
     },
     handle: async (c) => {
-      const { ports, path, search } = c.env
-      const log = logOf(c.env)
-      const { at, linearizable } = c.req.valid('query')
-      const { topic: topicName, partition: partitionText } = c.req.valid('param')
-      const wanted = { topicName, partition: partitionText, from: at, fallback: 'latest' } as const
-      const { topic, plan } = await findTarget(c.env, wanted)
-      const partition = findPartition(topic, partitionText)
-      const query = new Map(Object.entries({ redirect: c.req.valid('query').redirect ?? 'false' }))
-      const location = leaderAddress(ports, { query, topic, partitions: [partition] }, { path, search })
+      const { log } = c.env
+      const query = c.req.valid('query')
+      const { at, linearizable } = query
+      const { topic: topicName, partition } = c.req.valid('param')
+      const { topic, plan } = await findTarget(c.env, {
+        topicName,
+        partitions: [partition],
+        from: at,
+        fallback: 'latest',
+      })
+      const location = leaderAddress(c.env, query, topic, [partition])
       if (location !== undefined) return c.body(null, 307, { Location: location })
       const position = plan.get(partition)
       const freshness = { consistency: linearizable === 'true' ? 'linearizable' : 'local' } as const
@@ -283,7 +285,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
 
 export async function findTopicPartition(
   context: RequestContext,
-  params: { topic: string; partition: string },
+  params: { topic: string; partition: number },
 ) {
   const topic = await findTopic(context, params.topic)
   return { topic, partition: findPartition(topic, params.partition) }

@@ -4,7 +4,7 @@ import type { Health } from '../../../base/status.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
-import { RequestCaller } from '../server/credentials.ts'
+import { RequestCredentials } from '../server/credentials.ts'
 
 interface Verdict {
   readonly isOk: boolean
@@ -105,9 +105,10 @@ function probe(route: Probe): Endpoint {
     handle: (c) => {
       // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
       const isShown =
-        new RequestCaller(c.env.incoming, c.env.address).isLocal || permits(c.env.principal.grants, 'observe')
+        new RequestCredentials(c.env.incoming, c.env.address).isLocal ||
+        permits(c.env.principal.grants, 'observe')
       const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
-        isClosing: c.env.closing.aborted,
+        isClosing: c.env.service.closing.aborted,
         isShown,
       })
       return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })

@@ -1,6 +1,9 @@
 import { z } from '@hono/zod-openapi'
 
-import type { Endpoint } from '../api/endpoint.ts'
+import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
+import { Write, type PartOutcome } from '../../service/produce/write.ts'
+import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -10,48 +13,24 @@ import {
   redirectResponse,
   textResponse,
 } from '../api/responses.ts'
-import { batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
-import { IDEMPOTENCY_KEY } from '../../service/produce/plan.ts'
-import { handleIngest } from '../ingest/ingest-request.ts'
-import { produceBatch, produceRecord } from '../produce/produce.ts'
+import { acksSchema, batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
+import { serveIngest } from '../ingest/ingest-request.ts'
+import { parseBatch } from '../records/batch-body.ts'
+import { resultsJson } from '../records/receipts.ts'
+import { draftFromRequest } from '../records/record-draft.ts'
+import { parseTimestamp } from '../records/timestamp.ts'
+import type { Exchange } from '../server/context.ts'
+import { commonHeaders, redirected, sendJson, type RedirectQuery } from '../server/response.ts'
 
-const acks = z.enum(['majority', 'all']).optional().openapi({
-  description: '`all` waits for every in-sync replica, in addition to a majority.',
-  default: 'majority',
-})
+const acks = acksSchema.optional()
 const partition = integerParameter('The target partition. By default it is chosen by key, or round-robin.', {
   min: 0,
   max: 99_999,
 })
-const integerHeader = (description: string) =>
-  z.string().optional().openapi({ type: 'integer', format: 'int64', minimum: 0, description })
-const idempotencyHeaders = z.object({
-  'idempotency-key': z
-    .string()
-    .regex(IDEMPOTENCY_KEY)
-    .optional()
-    .describe(
-      'Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are ' +
-        'added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 ' +
-        'producers and ingest keys.',
-    ),
-  'producer-id': z
-    .string()
-    .optional()
-    .describe('Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.'),
-  'producer-epoch': integerHeader('A higher epoch fences producers with the same id and a lower epoch.'),
-  'producer-seq': integerHeader('The sequence number of the first record. It starts at 0 in each partition.'),
-  'producer-gaps': z
-    .string()
-    .optional()
-    .openapi({
-      type: 'boolean',
-      description:
-        'Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip ' +
-        'numbers, and continues across epochs.',
-    }),
-  'expected-offset': integerHeader('Append only if the first record gets this offset.'),
-})
+const recordTimestamp = z
+  .string()
+  .transform(parseTimestamp)
+  .pipe(z.number('Write it as 2026-01-31T12:00:00.000Z, with a year from 1970 to 9999.'))
 
 const producedHeaders = z.object({
   'Synod-Leader': z.string().optional().describe('The broker that leads the partition.'),
@@ -89,7 +68,7 @@ const APPEND_CODES = [
 const BATCH = { records: [{ key: 'ada', value: { amount: 12 } }, { text: 'hello' }, { base64: 'AAEC' }] }
 
 export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
-  {
+  directEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/records',
@@ -123,7 +102,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
             .describe(
               'Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.',
             ),
-          'record-timestamp': z.string().optional().openapi({
+          'record-timestamp': recordTimestamp.optional().openapi({
+            type: 'string',
             format: 'date-time',
             description: 'The producer’s timestamp. Readers see it, but the broker does not use it.',
           }),
@@ -147,9 +127,26 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, 'malformed-json'],
     },
     body: 'record',
-    handle: produceRecord,
-  },
-  {
+    async handle(exchange, { params, query, headers }) {
+      const write = new Write(exchange, params.topic, exchange.body.length)
+      try {
+        const draft = draftFromRequest(exchange, query, headers['record-timestamp'])
+        const options = appendOptionsOf(exchange, headers, query.acks)
+        const plan = planAppend(
+          exchange,
+          await write.findTopic(),
+          { draft, partition: query.partition },
+          options,
+        )
+        if (isRedirected(exchange, query, plan)) return
+        const outcomes = await write.append(plan)
+        sendReceipts(exchange, plan, outcomes, resultsJson(exchange, plan, outcomes)[0]!)
+      } finally {
+        write.end()
+      }
+    },
+  }),
+  directEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/batches',
@@ -174,9 +171,26 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
     },
     body: 'batch',
-    handle: produceBatch,
-  },
-  {
+    async handle(exchange, { params, query, headers }) {
+      const write = new Write(exchange, params.topic, exchange.body.length)
+      try {
+        const options = appendOptionsOf(exchange, headers, query.acks)
+        const records = parseBatch(exchange.body)
+        const plan = planAppend(exchange, await write.findTopic(), records, options)
+        if (isRedirected(exchange, query, plan)) return
+        const outcomes = await write.append(plan)
+        sendReceipts(
+          exchange,
+          plan,
+          outcomes,
+          `{"results":[${resultsJson(exchange, plan, outcomes).join(',')}]}`,
+        )
+      } finally {
+        write.end()
+      }
+    },
+  }),
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/ingest',
@@ -223,6 +237,45 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
     },
-    handle: handleIngest,
-  },
+    handle: async (c) => {
+      const query = c.req.valid('query')
+      // The route leaves Producer-Gaps out, but a request that has it must not be taken for one without.
+      const gaps = c.env.incoming.headers['producer-gaps']
+      const headers = { ...c.req.valid('header'), 'producer-gaps': gaps !== undefined && gaps !== 'false' }
+      const options = appendOptionsOf(c.env, headers, query.acks)
+      await serveIngest(c.env, c.req.valid('param').topic, options, query)
+      return ALREADY_SENT
+    },
+  }),
 ]
+
+/** A request whose partition the broker chooses is redirected only if one broker leads the whole topic. */
+function isRedirected(
+  exchange: Exchange,
+  query: RedirectQuery,
+  { topic, parts, isPinned }: AppendPlan,
+): boolean {
+  if (query.redirect !== 'true') return false
+  const partitions = isPinned ? parts.map(({ partition }) => partition) : topic.partitions.keys()
+  return redirected(exchange, query, topic, partitions)
+}
+
+/**
+ * Responds when all parts are stored. It sets Synod-Leader if one broker leads them all, Record-Slot if one slot holds all
+ * records, and Idempotency-Replayed if nothing was new. It avoids `setHeader` and spreads, which each cost several percent of a
+ * leader's time.
+ */
+function sendReceipts(
+  exchange: Exchange,
+  plan: AppendPlan,
+  outcomes: readonly PartOutcome[],
+  body: string,
+): void {
+  const { leader, slot } = outcomes[0]!.receipt!
+  const isReplay = outcomes.every(({ receipt }) => receipt!.duplicate)
+  const headers = commonHeaders(exchange)
+  if (outcomes.every(({ receipt }) => receipt!.leader === leader)) headers['Synod-Leader'] = String(leader)
+  if (outcomes.length === 1 && slot !== undefined) headers['Record-Slot'] = String(slot)
+  if (isReplay && plan.options.idempotency?.kind === 'key') headers['Idempotency-Replayed'] = 'true'
+  sendJson(exchange.outgoing, isReplay ? 200 : 201, body, headers)
+}

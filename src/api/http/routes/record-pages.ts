@@ -1,18 +1,33 @@
+import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import type { Endpoint } from '../api/endpoint.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { ANONYMOUS } from '../../../services/access/principal.ts'
 import {
-  booleanParameter,
+  PAGE_BYTES,
+  PAGE_RECORDS,
+  readPartitionPage,
+  readRecord,
+  readTopicPage,
+  WAIT_MS_MAX,
+  type PageRequest,
+  type PartitionPage,
+  type TopicPage,
+} from '../../service/read/page.ts'
+import { fromCursor, isCursor } from '../../service/read/start-position.ts'
+import { findTarget } from '../../service/read/start.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
+import {
   consistency,
   durationParameter,
+  freshnessOf,
   from,
   integerParameter,
-  partition,
   partitionParams,
   readAfter,
   recordParams,
   redirect,
-  ticket,
   topicParams,
 } from '../api/parameters.ts'
 import {
@@ -20,18 +35,21 @@ import {
   PARTITION_MISSING,
   READ_CODES,
   redirectResponse,
-  textResponse,
   TOPIC_MISSING,
   valueContent,
   valueHeaderShape,
 } from '../api/responses.ts'
 import { pageSchema, topicPageSchema } from '../api/schemas.ts'
-import { PAGE_BYTES, PAGE_RECORDS } from '../records/page-bounds.ts'
-import { handleEvents } from '../read/events.ts'
-import { readPage } from '../read/read-page.ts'
-import { readRecord } from '../read/read-record.ts'
-import { readTopic } from '../read/read-topic.ts'
-import { handleStream } from '../read/stream.ts'
+import { recordJson } from '../records/record-json.ts'
+import { valueHeaders } from '../records/value-headers.ts'
+import type { Exchange } from '../server/context.ts'
+import { mayRunAsCode } from '../server/cors.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
+import { redirected, reserveUntilSent, sendJson, sendResponse } from '../server/response.ts'
+
+const YEAR_S = 31_536_000
+/** Increment this when the representation of records changes, to invalidate cached responses. */
+const FORMAT_VERSION = 2
 
 const pageShape = {
   limit: integerParameter('The maximum number of records.', PAGE_RECORDS),
@@ -42,6 +60,7 @@ const pageShape = {
   wait: durationParameter(
     'How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.',
     '20s',
+    WAIT_MS_MAX,
   ),
 }
 
@@ -61,8 +80,8 @@ const placeHeaderShape = {
 }
 const notModified = { description: 'The cached response is still valid.', headers: cacheHeaders }
 
-export const READ_ENDPOINTS: readonly Endpoint[] = [
-  {
+export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
+  directEndpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/partitions/{partition}/records',
@@ -101,9 +120,33 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...PARTITION_MISSING, ...READ_CODES],
     },
-    handle: readPage,
-  },
-  {
+    async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
+      const { from, until } = query
+      const target = await findTarget(exchange, {
+        topicName,
+        partitions: [partition],
+        from,
+        fallback: 'earliest',
+      })
+      if (redirected(exchange, query, target.topic, [partition])) return
+      const page = await readPartitionPage(
+        exchange,
+        target,
+        pageRequest(exchange, topicName, query, headers),
+        until,
+      )
+      const { isImmutable, highWatermark } = page
+      const caching = isImmutable
+        ? cachingOf(exchange, target.topic, page, isCursor(from) || isCursor(until))
+        : {}
+      if (sentNotModified(exchange, headers['if-none-match'], caching)) return
+      // A strong ETag promises identical bytes, so such a page omits what changes.
+      const end = highWatermark === undefined ? '' : `"highWatermark":${highWatermark},`
+      const live = isImmutable ? '' : `${end}"logStart":${page.logStart},`
+      sendPage(exchange, page, `"nextOffset":${page.nextOffset},${live}`, caching)
+    },
+  }),
+  directEndpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/records',
@@ -135,9 +178,26 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [...TOPIC_MISSING, ...READ_CODES],
     },
-    handle: readTopic,
-  },
-  {
+    async handle(exchange, { params: { topic: topicName }, query, headers }) {
+      if (query.from !== undefined && query.cursor !== undefined)
+        throw new SynodError('invalid-parameter', "'from' and 'cursor' cannot be combined.", {
+          hint: 'Send only the cursor of the previous page.',
+        })
+      const from = query.cursor === undefined ? query.from : fromCursor(query.cursor)
+      const target = await findTarget(exchange, {
+        topicName,
+        partitions: undefined,
+        from,
+        fallback: 'earliest',
+      })
+      if (redirected(exchange, query, target.topic, target.plan.keys())) return
+      sendPage(
+        exchange,
+        await readTopicPage(exchange, target, pageRequest(exchange, topicName, query, headers)),
+      )
+    },
+  }),
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/partitions/{partition}/records/{offset}',
@@ -171,85 +231,99 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         'replica-damaged',
       ],
     },
-    handle: readRecord,
-  },
-  {
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/stream',
-      operationId: 'streamTopic',
-      tags: ['records'],
-      access: 'read',
-      summary: 'Read records as they arrive, one JSON object per line',
-      description:
-        'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the ' +
-        'stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.',
-      request: {
-        params: topicParams,
-        headers: readAfter,
-        query: z.object({
-          from,
-          follow: booleanParameter(
-            '`false` stops at the current end of the topic, and makes `earliest` the default for `from`.',
-            'true',
-          ),
-          partition,
-          consistency,
-          redirect,
-        }),
-      },
-      responses: {
-        200: textResponse('The records.', 'application/x-ndjson'),
-        307: redirectResponse,
-      },
-      problems: [...PARTITION_MISSING, ...READ_CODES],
+    handle: async ({ env: exchange, req }) => {
+      const { topic: topicName, partition, offset } = req.valid('param')
+      const [query, headers] = [req.valid('query'), req.valid('header')]
+      const wanted = {
+        topicName,
+        partitions: [partition],
+        from: String(offset),
+        fallback: 'earliest',
+      } as const
+      const target = await findTarget(exchange, wanted)
+      if (redirected(exchange, query, target.topic, [partition])) return ALREADY_SENT
+      const { record, batch } = await readRecord(exchange, target, freshnessOf(query, headers))
+      const sent = valueHeaders(partition, record)
+      if (mayRunAsCode(exchange.incoming, record.contentType))
+        sent['Content-Type'] = 'text/plain; charset=utf-8'
+      if (batch.slot !== undefined)
+        Object.assign(sent, { 'Record-Slot': String(batch.slot), 'Record-Ballot': batch.ballot })
+      const range = { partition, fromOffset: offset, nextOffset: offset + 1 }
+      const status = record.form === 'tombstone' ? 204 : 200
+      if (status === 200) Object.assign(sent, cachingOf(exchange, target.topic, range, false))
+      if (sentNotModified(exchange, headers['if-none-match'], sent)) return ALREADY_SENT
+      // The value is a view of its batch, and keeps the whole batch in memory.
+      reserveUntilSent(exchange, batch.byteLength)
+      sendResponse(exchange.outgoing, { status, headers: sent, body: record.value })
+      return ALREADY_SENT
     },
-    isStream: true,
-    handle: handleStream,
-  },
-  {
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/events',
-      operationId: 'followEvents',
-      tags: ['records'],
-      access: 'read',
-      summary: 'Read records as they arrive, as server-sent events',
-      description:
-        'For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that ' +
-        'reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If ' +
-        'the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number ' +
-        '`lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` ' +
-        'event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always ' +
-        'reported that way, with status 200, because any other status stops an EventSource permanently.',
-      request: {
-        params: topicParams,
-        headers: readAfter.extend({
-          'last-event-id': z
-            .string()
-            .optional()
-            .describe('The id of the last event received. Overrides `from`.'),
-        }),
-        query: z.object({
-          from,
-          partition,
-          consistency,
-          redirect,
-          ticket,
-          lastEventId: z
-            .string()
-            .max(8_192)
-            .optional()
-            .describe('Last-Event-ID for EventSource polyfills. The header takes precedence.'),
-        }),
-      },
-      responses: {
-        200: textResponse('The events.', 'text/event-stream'),
-        307: redirectResponse,
-      },
-      problems: [...PARTITION_MISSING, ...READ_CODES],
-    },
-    isStream: true,
-    handle: handleEvents,
-  },
+  }),
 ]
+
+function pageRequest(
+  { outgoing }: Exchange,
+  topicName: string,
+  query: z.output<z.ZodObject<typeof pageShape & { consistency: typeof consistency }>>,
+  headers: z.output<typeof readAfter>,
+): PageRequest<string> {
+  const { limit = PAGE_RECORDS.default, maxBytes = PAGE_BYTES.default, wait = 0 } = query
+  return {
+    recordsMax: limit,
+    bytesMax: maxBytes,
+    waitMs: wait,
+    left: wait === 0 ? undefined : disconnectSignal(outgoing),
+    freshnessOf: freshnessOf(query, headers),
+    encode: (partition, record) => recordJson(topicName, partition, record),
+  }
+}
+
+/** `members` are further JSON members, each followed by a comma. */
+function sendPage(
+  exchange: Exchange,
+  page: TopicPage<string>,
+  members = '',
+  headers: OutgoingHttpHeaders = {},
+): void {
+  const body = `{"records":[${page.items.join(',')}],${members}"upToDate":${page.upToDate},"cursor":"${page.cursor}"}`
+  reserveUntilSent(exchange, body.length)
+  sendJson(exchange.outgoing, 200, body, headers)
+}
+
+/**
+ * Allows caching a range of committed records: without revalidation if the URL has a cursor, which contains the topic id, because
+ * a name alone can be reused by a new topic. Caches may still serve the records after a trim.
+ */
+function cachingOf(
+  { ports, principal }: Exchange,
+  topic: Topic,
+  {
+    partition,
+    fromOffset,
+    nextOffset,
+  }: Pick<PartitionPage<string>, 'partition' | 'fromOffset' | 'nextOffset'>,
+  namesTopicId: boolean,
+): OutgoingHttpHeaders {
+  const freshness = namesTopicId ? `max-age=${YEAR_S}, immutable` : 'no-cache'
+  return {
+    // Topic ids repeat in a new cluster, which often has the address of the old one.
+    ETag: `"${FORMAT_VERSION}-${ports.cluster.clusterId}-${topic.id}-${partition}-${fromOffset}-${nextOffset}"`,
+    // Records that need credentials are not stored, because a browser would keep them on its disk after a logout.
+    'Cache-Control': principal.id === ANONYMOUS ? freshness : 'no-store',
+    // Cross-origin responses have additional headers.
+    Vary: 'Origin',
+  }
+}
+
+/** Responds with 304 if If-None-Match, which uses weak comparison (RFC 9110, 13.1.2), has the ETag of `headers`. */
+function sentNotModified(
+  { outgoing }: Exchange,
+  requested: string | undefined,
+  headers: OutgoingHttpHeaders,
+): boolean {
+  const { ETag: own } = headers
+  if (requested === undefined || own === undefined) return false
+  const tags = requested.split(',').map((tag) => tag.trim().replace(/^W\//, ''))
+  if (!tags.some((tag) => tag === '*' || tag === own)) return false
+  sendResponse(outgoing, { status: 304, headers, body: '' })
+  return true
+}

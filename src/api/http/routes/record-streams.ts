@@ -1,109 +1,290 @@
-import type { ServerResponse } from 'node:http'
+import { z } from '@hono/zod-openapi'
 
-import type { Timers } from '../../../base/time/clock.ts'
+import { jsonLine } from '../../../base/json-line.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
+import { recordsOf, type Chunk } from '../../service/read/follower.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
-import type { Chunk, TopicFollower } from '../../service/read/follower.ts'
+import { fromCursor } from '../../service/read/start-position.ts'
+import {
+  findTarget,
+  resolveStart,
+  resumeOrRestart,
+  type ReadReset,
+  type ReadStart,
+  type TargetRequest,
+} from '../../service/read/start.ts'
+import { currentEnds, positionList, TopicSubscription } from '../../service/read/subscription.ts'
+import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
+import {
+  booleanParameter,
+  consistency,
+  freshnessOf,
+  from,
+  partition,
+  readAfter,
+  redirect,
+  ticket,
+  topicParams,
+} from '../api/parameters.ts'
+import { PARTITION_MISSING, READ_CODES, redirectResponse, textResponse } from '../api/responses.ts'
 import type { Problem } from '../problem.ts'
-import type { RequestContext } from '../server/context.ts'
-import { describeError } from '../server/rejection.ts'
+import { ndjsonFrom } from '../records/encoded-batch.ts'
+import { recordJson } from '../records/record-json.ts'
+import type { Exchange } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
-import type { Query } from '../server/request.ts'
+import { problemEvent } from '../server/event-stream.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
+import { describeError } from '../server/rejection.ts'
+import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
 
 const HEARTBEAT_MS = 15_000
 const READ = 'readBytesPerSecond'
 
-export interface StreamInput {
-  readonly query: Query
-  readonly timers?: Timers
+export const STREAM_ENDPOINTS: readonly Endpoint[] = [
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/stream',
+      operationId: 'streamTopic',
+      tags: ['records'],
+      access: 'read',
+      summary: 'Read records as they arrive, one JSON object per line',
+      description:
+        'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the ' +
+        'stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.',
+      request: {
+        params: topicParams,
+        headers: readAfter,
+        query: z.object({
+          from,
+          follow: booleanParameter(
+            '`false` stops at the current end of the topic, and makes `earliest` the default for `from`.',
+            'true',
+          ),
+          partition,
+          consistency,
+          redirect,
+        }),
+      },
+      responses: {
+        200: textResponse('The records.', 'application/x-ndjson'),
+        307: redirectResponse,
+      },
+      problems: [...PARTITION_MISSING, ...READ_CODES],
+    },
+    isStream: true,
+    handle: async ({ env: exchange, req }) => {
+      const query = req.valid('query')
+      const follows = query.follow !== 'false'
+      const wanted = targetRequest(req.valid('param').topic, query, follows ? 'latest' : 'earliest')
+      const target = await findTarget(exchange, wanted)
+      if (redirected(exchange, query, target.topic, target.plan.keys())) return ALREADY_SENT
+      const freshness = freshnessOf(query, req.valid('header'))
+      const ends = follows ? undefined : await currentEnds(exchange, target, freshness)
+      await streamRecords(exchange, await resolveStart(exchange, target, freshness), ends, NDJSON)
+      return ALREADY_SENT
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/events',
+      operationId: 'followEvents',
+      tags: ['records'],
+      access: 'read',
+      summary: 'Read records as they arrive, as server-sent events',
+      description:
+        'For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that ' +
+        'reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If ' +
+        'the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number ' +
+        '`lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` ' +
+        'event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always ' +
+        'reported that way, with status 200, because any other status stops an EventSource permanently.',
+      request: {
+        params: topicParams,
+        headers: readAfter.extend({
+          'last-event-id': z
+            .string()
+            .optional()
+            .describe('The id of the last event received. Overrides `from`.'),
+        }),
+        query: z.object({
+          from,
+          partition,
+          consistency,
+          redirect,
+          ticket,
+          lastEventId: z
+            .string()
+            .max(8_192)
+            .optional()
+            .describe('Last-Event-ID for EventSource polyfills. The header takes precedence.'),
+        }),
+      },
+      responses: {
+        200: textResponse('The events.', 'text/event-stream'),
+        307: redirectResponse,
+      },
+      problems: [...PARTITION_MISSING, ...READ_CODES],
+    },
+    isStream: true,
+    handle: async ({ env: exchange, req }) => {
+      const [query, headers] = [req.valid('query'), req.valid('header')]
+      // The newest position wins: `from` is as old as the page, and a browser that reconnects updates only the header.
+      const lastId = headers['last-event-id'] || query.lastEventId
+      const from = lastId ? fromCursor(lastId) : query.from
+      const wanted = targetRequest(req.valid('param').topic, { ...query, from }, 'latest')
+      const start = await resumeOrRestart(exchange, wanted, freshnessOf(query, headers))
+      if (!redirected(exchange, query, start.topic, start.positions.keys()))
+        await streamRecords(exchange, start, undefined, EVENTS)
+      return ALREADY_SENT
+    },
+  }),
+]
+
+function targetRequest(
+  topicName: string,
+  { partition, from }: { readonly partition?: number | undefined; readonly from?: string | undefined },
+  fallback: TargetRequest['fallback'],
+): TargetRequest {
+  return { topicName, partitions: partition === undefined ? undefined : [partition], from, fallback }
 }
 
-export interface StreamOptions {
-  readonly context: RequestContext
-  readonly timers: Timers
-  /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
-  readonly pieces: (chunk: Chunk) => Iterable<Buffer | string>
-  /** Aborts when the client leaves; undefined for a stream that ends by itself. */
-  readonly left: AbortSignal | undefined
-  /** From `watchRequest`. */
-  readonly ended: AbortSignal
+/** How a stream writes its records. */
+interface StreamFormat {
+  readonly type: Parameters<typeof streamHeaders>[0]
+  readonly chunkBytesMax: number
   /** Written after every `HEARTBEAT_MS` without data. */
   readonly heartbeat: string
+  /** The text at the start and after a trim. A format without it cannot report a trim, which then ends the stream. */
+  readonly opening?: (subscription: TopicSubscription, reset: ReadReset | undefined) => string
+  /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
+  readonly pieces: (subscription: TopicSubscription, chunk: Chunk) => Iterable<Buffer | string>
+  readonly fail: (exchange: Exchange, problem: Problem) => void
+}
+
+const NDJSON: StreamFormat = {
+  type: 'application/x-ndjson',
+  chunkBytesMax: 256 * 1024,
+  heartbeat: '\n',
+  *pieces({ topic }, { partition, batches, fromOffset }) {
+    for (const batch of batches) yield ndjsonFrom(topic.name, partition, batch, fromOffset)
+  },
+  fail: ({ outgoing, options }, problem) => abortWithProblem(outgoing, problem, options),
+}
+
+/** One server-sent event per record. Its id is the cursor after the record. */
+const EVENTS: StreamFormat = {
+  type: 'text/event-stream',
+  // Chunks are small, because each record gets an id of up to 8 KiB.
+  chunkBytesMax: 64 * 1024,
+  heartbeat: ': hb\n\n',
+  // It carries an id, so that a client that loses the connection before the first record resumes here.
+  opening({ cursor, positions }, reset) {
+    if (reset === undefined) return `id: ${cursor}\n\n`
+    const data = { ...reset, detail: resetDetail(reset), resumeFrom: positionList(positions), cursor }
+    return `id: ${cursor}\nevent: reset\ndata: ${jsonLine(data)}\n`
+  },
+  *pieces(subscription, chunk) {
+    const { partition } = chunk
+    for (const record of recordsOf(chunk)) {
+      subscription.advance(partition, record.offset, record.offset + 1)
+      yield `id: ${subscription.cursor}\ndata: ${recordJson(subscription.topic.name, partition, record)}\n\n`
+    }
+  },
+  fail: ({ outgoing }, problem) => outgoing.end(problemEvent(problem)),
+}
+
+function resetDetail(reset: ReadReset): string {
+  switch (reset.reason) {
+    case 'offset-trimmed':
+      return `${reset.lost === 1 ? '1 record was' : `${reset.lost} records were`} trimmed before this stream could read them.`
+    case 'topic-deleted':
+      return 'The topic was deleted and created again. Its former records are gone.'
+    case 'offset-out-of-range':
+      return 'The topic ends before the cursor, as after a restore from a backup.'
+  }
 }
 
 /**
- * Writes the follower's records as fast as the client reads, until either side ends. The caller sends the headers and
- * ends the response. Resolves with the problem that stopped the stream, if any.
+ * Writes records as fast as the client reads, until either side ends. It throws only before the headers are sent. A client that
+ * stops reading pauses the stream, and ConnectionTracker eventually disconnects it.
  */
-export async function streamRecords(
-  follower: TopicFollower,
-  response: ServerResponse,
-  options: StreamOptions,
-): Promise<Problem | undefined> {
-  const { context, left, ended } = options
-  const stop = (): void => follower.stop()
-  response.once('close', stop)
-  if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
-  left?.addEventListener('abort', stop)
-  if (left?.aborted === true || ended.aborted) stop()
-  ended.addEventListener('abort', stop)
-  const { meter } = context
-  const isOver = (): boolean => response.destroyed || ended.aborted || left?.aborted === true
-  const heartbeat = startHeartbeat(response, options)
+async function streamRecords(
+  exchange: Exchange,
+  start: ReadStart,
+  ends: ReadonlyMap<number, number> | undefined,
+  format: StreamFormat,
+): Promise<void> {
+  const { incoming, outgoing, options } = exchange
+  const ended = exchange.openStream()
+  ended.throwIfAborted()
+  // `ended` has reported a lost right before the subscription does.
+  const wanted = { bytesMax: format.chunkBytesMax, ends, givesUp: false, onRevoked: () => {} }
+  const subscription = new TopicSubscription(exchange, start, wanted)
+  // A stream that ends by itself goes on after the client has closed its side of the connection.
+  const left = ends === undefined ? disconnectSignal(outgoing) : undefined
+  const isOver = (): boolean => outgoing.destroyed || ended.aborted || left?.aborted === true
+  const stop = (): void => subscription.stop()
+  outgoing.once('close', stop).on('error', () => outgoing.destroy())
+  for (const signal of [ended, left]) signal?.addEventListener('abort', stop)
+  // Clients and proxies time out idle streams, and only a write detects a dead client.
+  const heartbeat = new Ticker(options.timers, HEARTBEAT_MS, () => {
+    if (!outgoing.destroyed && !outgoing.writableNeedDrain) outgoing.write(format.heartbeat)
+  })
   try {
-    for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
-      for (let pause = meter.pause(READ); pause !== undefined && !isOver(); pause = meter.pause(READ))
-        await pause
-      const readAtMs = performance.now()
-      const turn = READER_SCHEDULER.enter(chunk.byteLength, context.account.turn)
-      if (turn !== undefined) await turn
-      if (isOver()) break
-      await write(response, options.pieces(chunk), ended, context)
-      context.options.stages.fanOut(performance.now() - readAtMs)
+    outgoing.writeHead(200, streamHeaders(format.type))
+    if (format.opening === undefined) outgoing.flushHeaders()
+    else outgoing.write(format.opening(subscription, start.reset))
+    heartbeat.start()
+    while (incoming.method !== 'HEAD' && !isOver()) {
+      let chunk: Chunk | undefined
+      try {
+        chunk = await subscription.next()
+      } catch (error) {
+        if (format.opening === undefined) throw error
+        const { lost } = subscription.skipTrimmed(error)
+        outgoing.write(format.opening(subscription, { reason: 'offset-trimmed', lost }))
+        continue
+      }
+      if (chunk === undefined) break
+      await writeChunk(exchange, chunk, format.pieces(subscription, chunk), isOver)
       heartbeat.start()
     }
     ended.throwIfAborted()
-    return undefined
+    outgoing.end()
   } catch (error) {
-    return describeError(context, error, false)
+    format.fail(exchange, describeError(exchange, error))
   } finally {
     heartbeat.stop()
-    follower.stop()
-    ended.removeEventListener('abort', stop)
-    response.off('close', stop)
-    left?.removeEventListener('abort', stop)
+    stop()
   }
 }
 
-async function write(
-  response: ServerResponse,
+/** Waits for the caller's limit, for its turn, and whenever the buffer is full. */
+async function writeChunk(
+  { outgoing, meter, account, options }: Exchange,
+  { byteLength }: Chunk,
   pieces: Iterable<Buffer | string>,
-  ended: AbortSignal,
-  { meter, account }: RequestContext,
+  isOver: () => boolean,
 ): Promise<void> {
-  response.cork()
+  for (let pause = meter.pause(READ); pause !== undefined && !isOver(); pause = meter.pause(READ)) await pause
+  const readAtMs = performance.now()
+  const turn = READER_SCHEDULER.enter(byteLength, account.turn)
+  if (turn !== undefined) await turn
+  if (isOver()) return
+  outgoing.cork()
   for (const piece of pieces) {
-    response.write(piece)
+    outgoing.write(piece)
     meter.pay(READ, piece.length)
-    if (response.writableLength < account.bufferBytesMax) continue
-    response.uncork()
-    if (response.writableNeedDrain) await drained(response)
-    if (response.destroyed || ended.aborted) return
-    response.cork()
+    if (outgoing.writableLength < account.bufferBytesMax) continue
+    outgoing.uncork()
+    if (outgoing.writableNeedDrain) await drained(outgoing)
+    if (isOver()) return
+    outgoing.cork()
   }
-  response.uncork()
+  outgoing.uncork()
   // Check after uncorking, because newer Node versions drain during `uncork`.
-  if (response.writableNeedDrain) await drained(response)
-}
-
-/**
- * Clients and proxies time out idle streams, and only a write detects a dead client. No heartbeat is added to a full
- * buffer.
- */
-function startHeartbeat(response: ServerResponse, { timers, heartbeat }: StreamOptions): Ticker {
-  const ticker = new Ticker(timers, HEARTBEAT_MS, () => {
-    if (!response.destroyed && !response.writableNeedDrain) response.write(heartbeat)
-  })
-  ticker.start()
-  return ticker
+  if (outgoing.writableNeedDrain) await drained(outgoing)
+  options.stages.fanOut(performance.now() - readAtMs)
 }

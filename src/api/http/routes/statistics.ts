@@ -4,6 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
+import { findPartition, findTopic } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
@@ -17,7 +18,6 @@ import {
   time,
 } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
-import { findTopic, namedPartition } from '../../service/topics.ts'
 import type { RequestContext } from '../server/context.ts'
 import { sortedTopics, visibleTopics } from './topic-list.ts'
 
@@ -129,7 +129,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const { by = 'broker', minutes = MINUTES.default, topics: names } = c.req.valid('query')
       const { statistics, cluster } = c.env.ports
       const topics = await countedTopics(c.env, names, by)
-      const rates = await c.env.queues.statistics.run(c.env.meter.holder, () =>
+      const rates = await c.env.service.queues.statistics.run(c.env.meter.holder, () =>
         statistics.rates(topics, { by, minutes }),
       )
       // A broker that was just removed still has its part in the history.
@@ -163,11 +163,12 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
           `'from' (${timeText(from)}) is later than 'to' (${timeText(to)}).`,
         )
       const topic = await findTopic(c.env, c.req.valid('param').topic)
-      if (partition !== undefined) namedPartition(topic, partition)
+      if (partition !== undefined) findPartition(topic, partition)
       else c.env.meter.payPartitions(topic.partitions.length)
       const query = { fromMs: from, toMs: to, partition, bucketsMax: buckets }
-      const { fromMs, toMs, bucketMs, ...lists } = await c.env.queues.statistics.run(c.env.meter.holder, () =>
-        c.env.ports.statistics.histogram(topic, query),
+      const { fromMs, toMs, bucketMs, ...lists } = await c.env.service.queues.statistics.run(
+        c.env.meter.holder,
+        () => c.env.ports.statistics.histogram(topic, query),
       )
       const [counts, missingPartitions] = [[...lists.counts], [...lists.missingPartitions]]
       return c.json({ from: timeText(fromMs), to: timeText(toMs), bucketMs, counts, missingPartitions }, 200)

@@ -149,11 +149,11 @@ export function visibleTopics(
 }
 
 export async function sortedTopics(
-  { ports, queues, meter }: RequestContext,
+  { ports, service, meter }: RequestContext,
   topics: readonly Topic[],
   order: Order,
 ) {
-  const all = await queues.statistics.run(meter.holder, () => ports.statistics.topics(topics))
+  const all = await service.queues.statistics.run(meter.holder, () => ports.statistics.topics(topics))
   const entries = topics.map((topic, index) => {
     const stats = all[index]!
     return { topic, stats, name: topic.name, value: ORDERS[order](stats) }

@@ -1,26 +1,54 @@
+import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { GROUP_MODES } from '../../../services/groups/port/settings.ts'
-import type { Endpoint } from '../api/endpoint.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
+import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
+import { ClientGone } from '../../service/caller.ts'
+import {
+  DELAY_MS_MAX,
+  fetchDelivery,
+  recordIdText,
+  RELEASE_DELAY_MS,
+  settleDelivery,
+  type DeliveryRequest,
+} from '../../service/groups/deliveries.ts'
+import type { GroupName } from '../../service/groups/lookup.ts'
+import { PAGE_BYTES, WAIT_MS_MAX } from '../../service/read/page.ts'
+import { topicIdentity } from '../../service/topics.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import {
   attemptSchema,
+  CREATE_CODES,
   deliverySchema,
   failureShape,
   fenceSchema,
   FROM_DOC,
+  GROUP_CODES,
+  GROUP_PATH,
+  groupParams,
   memberNameSchema,
+  parseFailure,
+  parseRecordId,
   recordIdSchema,
+  recordIdsSchema,
+  releaseDelaySchema,
   sourceSchema,
   topicIdSchema,
 } from '../api/group-schemas.ts'
-import { durationParameter, integerParameter } from '../api/parameters.ts'
+import { durationParameter, flagParameter, idempotencyKey, integerParameter } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../api/responses.ts'
-import { count, recordSchema } from '../api/schemas.ts'
-import { IDEMPOTENCY_KEY } from '../../service/produce/plan.ts'
-import { PAGE_BYTES } from '../records/page-bounds.ts'
-import { FETCH_RECORDS, fetchNext, fetchRecords, LOST_IN_HEADER_MAX } from '../groups/fetch.ts'
-import { CREATE_CODES, GROUP_CODES, GROUP_PATH, groupParams } from '../groups/group-ref.ts'
-import { settleDelivery, settlementSchema } from '../groups/settle.ts'
+import { bounded, count, recordSchema } from '../api/schemas.ts'
+import { recordJson, withMembers } from '../records/record-json.ts'
+import { valueHeaders } from '../records/value-headers.ts'
+import type { Exchange } from '../server/context.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
+import { reserveUntilSent, sendJson, sendResponse, type FullResponse } from '../server/response.ts'
+
+const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPerDelivery }
+/** Proxies reject response headers of more than a few KiB. */
+const LOST_IN_HEADER_MAX = 100
+const DEFAULT_WAIT_MS = 20_000
 
 const nextQuery = z.object({
   done: z
@@ -37,17 +65,22 @@ const nextQuery = z.object({
   delay: durationParameter(
     'The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.',
     '10s',
+    DELAY_MS_MAX,
   ),
   reason: failureShape.reason,
-  park: failureShape.park,
-  wait: durationParameter('How long to wait for a record. Default: `20s`. At most `60s`.', '20s'),
+  park: flagParameter(failureShape.park.description!),
+  wait: durationParameter(
+    'How long to wait for a record. Default: `20s`. At most `60s`.',
+    '20s',
+    WAIT_MS_MAX,
+  ),
   mode: z.enum(GROUP_MODES).optional().openapi({
     description:
       'The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.',
     example: 'queue',
   }),
   from: z.string().optional().describe(FROM_DOC),
-  create: z.boolean().optional().describe('With `false`, a missing group is an error, and is not created.'),
+  create: flagParameter('With `false`, a missing group is an error, and is not created.'),
   member: memberNameSchema.optional(),
 })
 
@@ -59,15 +92,11 @@ const fetchQuery = nextQuery.extend({
   ),
 })
 
-const idempotencyKey = z.object({
-  'idempotency-key': z
-    .string()
-    .regex(IDEMPOTENCY_KEY)
-    .optional()
-    .describe(
-      'A retry with the same key gets the same records while they are leased. Without a key, the records of a ' +
-        'lost response return when their lease expires. Use a new key for each fetch.',
-    ),
+const fetchKey = z.object({
+  'idempotency-key': idempotencyKey.describe(
+    'A retry with the same key gets the same records while they are leased. Without a key, the records of a ' +
+      'lost response return when their lease expires. Use a new key for each fetch.',
+  ),
 })
 
 const leaseMs = count('The time that is left to settle the records or to extend their lease.')
@@ -124,6 +153,27 @@ const fetchedSchema = z
   })
   .openapi('Fetched')
 
+const failureSchema = z.strictObject(failureShape).openapi('SettlementFailure')
+
+const settlementSchema = z
+  .strictObject({
+    delivery: deliverySchema,
+    done: recordIdsSchema('Records that were processed.').optional(),
+    failed: bounded(z.array(failureSchema).max(GROUP_LIMITS.recordsPerDelivery))
+      .optional()
+      .describe('Records to try again, or to park after their last attempt.'),
+    released: recordIdsSchema(
+      'Records to deliver again after `delayMs`. This does not count as an attempt.',
+    ).optional(),
+    delayMs: releaseDelaySchema,
+    rest: z
+      .enum(['done', 'failed', 'released'])
+      .optional()
+      .describe('The outcome of all records that neither this nor an earlier request names.'),
+    extend: z.boolean().optional().describe('Restart the lease of the remaining records.'),
+  })
+  .openapi('Settlement')
+
 const settledSchema = z
   .object({
     settled: count('The number of settled records.'),
@@ -136,7 +186,7 @@ const SETTLEMENT = { delivery: 'DELIVERY', rest: 'done' }
 const FETCH_CODES = [...GROUP_CODES, ...CREATE_CODES, 'invalid-delivery'] as const
 
 export const WORKER_ENDPOINTS: readonly Endpoint[] = [
-  {
+  directEndpoint({
     route: {
       method: 'post',
       path: `${GROUP_PATH}/next`,
@@ -148,7 +198,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
         'A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or ' +
         '`failed`. A record that is not settled within its lease is delivered again. The first call creates the ' +
         'group, unless `autoCreateGroups` is off.',
-      request: { params: groupParams, headers: idempotencyKey, query: nextQuery },
+      request: { params: groupParams, headers: fetchKey, query: nextQuery },
       responses: {
         200: {
           description: 'The value, with the producer’s content type.',
@@ -162,9 +212,9 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
-    handle: fetchNext,
-  },
-  {
+    handle: (exchange, input) => fetchAndSend(exchange, input, 1, valueResponse),
+  }),
+  directEndpoint({
     route: {
       method: 'post',
       path: `${GROUP_PATH}/fetch`,
@@ -175,7 +225,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, ' +
         'all records come from one partition, which no other worker gets until they are settled.',
-      request: { params: groupParams, headers: idempotencyKey, query: fetchQuery },
+      request: { params: groupParams, headers: fetchKey, query: fetchQuery },
       responses: {
         200: jsonResponse(
           'The records. If there are none, `why` replaces `delivery`.',
@@ -185,9 +235,9 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: FETCH_CODES,
     },
-    handle: fetchRecords,
-  },
-  {
+    handle: (exchange, input) => fetchAndSend(exchange, input, FETCH_RECORDS.default, recordsResponse),
+  }),
+  endpoint({
     route: {
       method: 'post',
       path: `${GROUP_PATH}/settle`,
@@ -202,7 +252,125 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       responses: { 200: jsonResponse('The outcome is stored.', settledSchema) },
       problems: [...GROUP_CODES, ...INVALID_BODY, 'invalid-delivery'],
     },
-    body: 'admin',
-    handle: settleDelivery,
-  },
+    handle: async (c) => {
+      const { settled, lost, leaseMs } = await settleDelivery(
+        c.env,
+        c.req.valid('param'),
+        settlementOf(c.req.valid('json')),
+      )
+      sendJson(c.env.outgoing, 200, JSON.stringify({ settled, lost: lost.map(recordIdText), leaseMs }))
+      return ALREADY_SENT
+    },
+  }),
 ]
+
+interface FetchInput {
+  readonly params: GroupName
+  readonly query: z.output<typeof fetchQuery>
+  readonly headers: z.output<typeof fetchKey>
+}
+
+function fetchAndSend(
+  exchange: Exchange,
+  { params, query, headers }: FetchInput,
+  defaultLimit: number,
+  format: (fetched: Fetched, topicName: string, topicId: string) => FullResponse,
+): Promise<void> {
+  const { incoming, outgoing } = exchange
+  // Some clients cannot send a POST without `{}` or `null`. A longer body has options that would be silently ignored.
+  if (Number(incoming.headers['content-length']) > 'null'.length)
+    throw new SynodError('invalid-parameter', 'This request takes no body.', {
+      hint: 'Put the options into the query, such as ?mode=queue&wait=20s.',
+    })
+  const request: DeliveryRequest = {
+    worker: query.member,
+    mode: query.mode,
+    limit: query.limit ?? defaultLimit,
+    bytesMax: query.maxBytes ?? PAGE_BYTES.default,
+    waitMs: query.wait ?? DEFAULT_WAIT_MS,
+    idempotencyKey: headers['idempotency-key'],
+    settle: settlementsOf(query),
+    signal: disconnectSignal(outgoing),
+    from: query.from,
+    mayCreate: query.create !== false,
+  }
+  return fetchDelivery(exchange, params, request, (fetched, topic) => {
+    if (outgoing.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
+    const response = format(fetched, topic.name, topicIdentity(exchange, topic))
+    reserveUntilSent(exchange, response.body.length)
+    sendResponse(outgoing, response)
+  })
+}
+
+/** A delivery may be empty, so that the first request of a loop needs no special case. */
+function settlementsOf(query: FetchInput['query']): Settlement[] | undefined {
+  const { done, failed, released, delay: delayMs, reason } = query
+  const settlements: Settlement[] = []
+  if (done) settlements.push({ delivery: done, rest: { as: 'done' } })
+  if (failed)
+    settlements.push({
+      delivery: failed,
+      rest: { as: 'failed', delayMs, reason, park: query.park || undefined },
+    })
+  if (released)
+    settlements.push({ delivery: released, rest: { as: 'released', delayMs: delayMs ?? RELEASE_DELAY_MS } })
+  if (new Set(settlements.map(({ delivery }) => delivery)).size < settlements.length)
+    throw new SynodError('invalid-parameter', 'The query gives one delivery two outcomes.', {
+      hint: 'Use POST …/settle to give its records different outcomes.',
+    })
+  return settlements.length === 0 ? undefined : settlements
+}
+
+function settlementOf({
+  delivery,
+  delayMs = RELEASE_DELAY_MS,
+  ...given
+}: z.output<typeof settlementSchema>): Settlement {
+  // A 200 would let the worker believe that it has acknowledged the delivery.
+  if (Object.keys(given).length === 0)
+    throw new SynodError('invalid-field', 'The body does not say what happened to the delivery.', {
+      hint: 'Add "rest":"done" to acknowledge all its records, or "extend":true to keep working on them.',
+    })
+  const done = given.done?.map(parseRecordId) ?? []
+  const failed = given.failed?.map(parseFailure) ?? []
+  const released = given.released?.map(parseRecordId) ?? []
+  const rest = given.rest && { as: given.rest, delayMs: given.rest === 'released' ? delayMs : undefined }
+  return { delivery, done, failed, released, delayMs, rest, extend: given.extend }
+}
+
+function valueResponse(fetched: Fetched, _: string, topicId: string): FullResponse {
+  const [leased] = fetched.records
+  const headers = deliveryHeaders(fetched)
+  if (leased === undefined) return { status: 204, headers, body: '' }
+  const { partition, record, attempt, source, fence } = leased
+  Object.assign(headers, valueHeaders(partition, record), {
+    'Synod-Attempt': attempt,
+    'Synod-Source': source,
+    'Synod-Topic-Id': topicId,
+  })
+  if (fence !== undefined) headers['Synod-Fence'] = fence
+  // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
+  if (record.form === 'tombstone')
+    Object.assign(headers, { 'Record-Tombstone': 'true', 'Content-Type': 'application/octet-stream' })
+  // The value is a view. Without a copy, a slow client would keep the whole batch in memory.
+  return { status: 200, headers, body: Buffer.from(record.value) }
+}
+
+function recordsResponse(fetched: Fetched, topicName: string, topicId: string): FullResponse {
+  const { delivery, leaseMs, why, lost, records } = fetched
+  const lostIds = lost.length > 0 ? lost.map(recordIdText) : undefined
+  const head = JSON.stringify({ delivery, leaseMs, topicId, why, lost: lostIds })
+  const lines = records.map(({ partition, record, attempt, source, fence }) =>
+    withMembers(recordJson(topicName, partition, record), { attempt, source, fence }),
+  )
+  const headers = deliveryHeaders(fetched)
+  headers['Content-Type'] = 'application/json'
+  return { status: 200, headers, body: `${head.slice(0, -1)},"records":[${lines.join(',')}]}` }
+}
+
+function deliveryHeaders({ delivery, leaseMs, why = 'no-records', lost }: Fetched): OutgoingHttpHeaders {
+  const headers: OutgoingHttpHeaders =
+    delivery === undefined ? { 'Synod-Why': why } : { 'Synod-Delivery': delivery, 'Synod-Lease-Ms': leaseMs }
+  if (lost.length > 0) headers['Synod-Lost'] = lost.slice(0, LOST_IN_HEADER_MAX).map(recordIdText).join(',')
+  return headers
+}

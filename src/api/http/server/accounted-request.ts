@@ -1,7 +1,7 @@
 import { IncomingMessage } from 'node:http'
 
 import type { Claim } from '../../../base/pools/pool.ts'
-import type { ConnectionAccount } from '../../service/shared/connection-account.ts'
+import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 
 /** A request that Node has parsed, with its response, but without the text of its headers. */
 const REQUEST_BYTES = 4 * 1024

@@ -1,10 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
-import type { Meter } from '../../../services/access/limits/meter.ts'
 import type { Claim, Pool } from '../../../base/pools/pool.ts'
+import type { Meter } from '../../../services/access/limits/meter.ts'
+import { ClientGone } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
-import { ClientGone, hasBody } from './request.ts'
+import { hasBody } from './request.ts'
 
 /** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
 export type BodyKind = 'record' | 'batch' | 'admin'

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 
-import type { Caller } from '../../../services/access/authenticator.ts'
+import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 
@@ -11,7 +11,7 @@ const SECURE_PREFIX = '__Host-'
 const cookieName = (clusterId: string): string => `synod-${clusterId.slice(0, 8)}`
 
 /** The parameter `ticket`. On a route that does not declare it, the request fails later as with any unknown parameter. */
-export function ticketOf(request: IncomingMessage): Caller['ticket'] {
+export function ticketOf(request: IncomingMessage): PresentedCredentials['ticket'] {
   const { url = '', headers } = request
   if (!url.includes('ticket=')) return undefined
   const text = new URLSearchParams(/\?(.*)/s.exec(url)?.[1]).get('ticket')

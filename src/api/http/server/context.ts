@@ -1,75 +1,108 @@
-import type { Principal } from '../../../services/access/principal.ts'
-import type { Meter } from '../../../services/access/limits/meter.ts'
-import type { UsageTable } from '../../../services/access/limits/usage.ts'
-import type { Holder } from '../../../base/pools/holder.ts'
-import type { GatewayOptions } from '../options.ts'
-import type { Log } from '../../../services/log/port/log.ts'
+import { randomBytes } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import { Caller, type Need } from '../../service/caller.ts'
 import type { Ports } from '../../service/ports.ts'
-import type { AccessRule } from './credentials.ts'
-import type { ConnectionAccount } from '../../service/shared/connection-account.ts'
-import type { Pools, Queues } from '../../service/shared/pools.ts'
-import type { LongRequests } from '../../service/shared/long-requests.ts'
+import type { ApiService } from '../../service/service.ts'
+import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
+import type { GatewayOptions } from '../options.ts'
 import type { ClientAddresses } from './client-address.ts'
+import { NO_QUERY } from './request.ts'
+
+const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
+/** The paths of probes end like this. */
+const PROBE = /^\/[a-z]+z$/
+const NO_PARAMS: readonly string[] = []
+const PUBLIC: Need = { rule: 'public' }
+export const NO_BODY: Buffer = Buffer.alloc(0)
+
+let requestCount = 0
+
+export function newRequestId(): string {
+  return `${REQUEST_ID_PREFIX}-${(++requestCount).toString(36)}`
+}
 
 /** State that all handlers of a gateway share. */
 export interface GatewayContext {
+  readonly service: ApiService
   readonly ports: Ports
   readonly options: GatewayOptions
-  /** Aborts when the gateway closes, to end streams and long polls. */
-  readonly closing: AbortSignal
-  readonly pools: Pools
-  readonly queues: Queues
-  readonly longRequests: LongRequests
   readonly addresses: ClientAddresses
-  readonly usage: UsageTable
 }
 
-/**
- * The context of one request. The dispatcher sets the CORS headers and `commonHeaders` before it calls a handler. Only
- * the record and batch handlers write `commonHeaders` themselves.
- */
-export interface RequestContext extends GatewayContext {
-  readonly requestId: string
-  /** The dispatcher has already checked it against `rule`. */
-  readonly principal: Principal
-  /** The route's `access`. */
-  readonly rule: AccessRule
-  /** The path of the request, without the query: the `instance` of its problems. */
-  readonly path: string
+/** The caller of an HTTP request or of a WebSocket. It does not refer to the request, which a socket outlives. */
+export class RequestContext extends Caller {
   /** The raw query string, without the question mark. */
   readonly search: string
-  /** The decoded path parameters, in order. */
-  readonly params: readonly string[]
-  /** The Host header, for commands in hints. */
-  readonly host: string
-  /** The client's IP address. See `ClientAddresses`. */
-  readonly address: string
-  /** The address of the socket. It differs from `address` behind a trusted proxy. */
-  readonly peer: string
-  readonly meter: Meter
-  readonly account: ConnectionAccount
-  /** Present if the request is a change. The audit log records what the handler adds. */
-  readonly changes?: Map<string, unknown> | undefined
+  readonly #options: GatewayOptions
+
+  constructor(
+    { service, options, addresses }: GatewayContext,
+    request: IncomingMessage,
+    account: ConnectionAccount,
+  ) {
+    const [path, search] = splitTarget(request.url ?? '/')
+    super(service, {
+      requestId: newRequestId(),
+      path,
+      host: request.headers.host ?? 'localhost',
+      address: addresses.of(request),
+      peer: addresses.peerOf(request),
+      account,
+    })
+    this.search = search
+    this.#options = options
+  }
+
+  override get options(): GatewayOptions {
+    return this.#options
+  }
+
+  override get isProbe(): boolean {
+    return PROBE.test(this.path)
+  }
 }
 
-/** What it takes to look a topic up on behalf of a caller. */
-export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host' | 'meter' | 'account'>
+/** One request and its response. Handlers get it as `c.env`, after its steps have filled it in. */
+export class Exchange extends RequestContext {
+  readonly incoming: IncomingMessage
+  readonly outgoing: ServerResponse
+  /** The client waits for `100 Continue` before it sends the body. */
+  readonly awaitsContinue: boolean
+  /** The route's `access`, with the names in the path. */
+  need = PUBLIC
+  /** The decoded path parameters, in order. */
+  params = NO_PARAMS
+  /** The text of the parameters that the route declares. */
+  query = NO_QUERY
+  /** Empty unless the endpoint has `body`. */
+  body = NO_BODY
 
-/** The log on behalf of a caller, whose share it uses for calls to other brokers. */
-export function logOf({
-  ports: { log },
-  meter,
-}: {
-  readonly ports: Pick<Ports, 'log'>
-  readonly meter: { readonly holder?: Holder | undefined }
-}): Log {
-  const { holder } = meter
-  return {
-    append: (request) => log.append({ ...request, holder }),
-    read: (request) => log.read({ ...request, holder }),
-    resolve: (topic, partition, position, freshness) =>
-      log.resolve(topic, partition, position, freshness, holder),
-    leaderOf: (topic, partition) => log.leaderOf(topic, partition),
+  constructor(
+    gateway: GatewayContext,
+    outgoing: ServerResponse,
+    account: ConnectionAccount,
+    awaitsContinue: boolean,
+  ) {
+    super(gateway, outgoing.req, account)
+    this.incoming = outgoing.req
+    this.outgoing = outgoing
+    this.awaitsContinue = awaitsContinue
+  }
+
+  /** Counts against the caller's limit `streams` until the response closes. Errors: 'rate-limited'. */
+  countStream(): void {
+    // No 'close' event will follow, so the count would leak.
+    if (!this.outgoing.destroyed) this.outgoing.once('close', this.meter.openStream())
+  }
+
+  /** Like `countStream`, and returns the signal of `interrupt` for the rest of the response. Errors: those of both. */
+  openStream(): AbortSignal {
+    this.countStream()
+    const { signal, release } = this.interrupt(this.need)
+    if (this.outgoing.destroyed) release()
+    else this.outgoing.once('close', release)
+    return signal
   }
 }
 
@@ -84,27 +117,10 @@ export function clusterName({
   )
 }
 
-/**
- * The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. A client
- * that came through the proxy of the public URL needs its path too.
- */
-export function hintUrl({
-  ports: { cluster },
-  host,
-}: {
-  readonly ports: Pick<Ports, 'cluster'>
-  readonly host: string
-}): string {
-  const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl
-  const isPublic =
-    publicUrl?.startsWith('https:') === true || publicUrl?.startsWith(`http://${host}/`) === true
-  return isPublic ? publicUrl : `http://${host}`
-}
-
-/** Identifies a topic to workers, which store it. A new cluster would reuse the plain id, for example after a developer's reset. */
-export function topicIdentity(
-  { ports }: Pick<GatewayContext, 'ports'>,
-  topic: { readonly id: string },
-): string {
-  return `${ports.cluster.clusterId.slice(0, 8)}-${topic.id}`
+/** Splits a request target, which may be an absolute URL. */
+function splitTarget(target: string): [path: string, search: string] {
+  const local = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?#]*/i, '')
+  const mark = local.indexOf('?')
+  if (mark === -1) return [local === '' ? '/' : local, '']
+  return [mark === 0 ? '/' : local.slice(0, mark), local.slice(mark + 1)]
 }

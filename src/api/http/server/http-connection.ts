@@ -10,10 +10,10 @@ import { PauseDetector } from '../../../base/time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 import type { AccountedRequest } from './accounted-request.ts'
-import { ConnectionAccount } from '../../service/shared/connection-account.ts'
+import { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
 import type { BodyReader } from './body-reader.ts'
-import type { Pools } from '../../service/shared/pools.ts'
+import type { Pools } from '../../service/resources/pools.ts'
 
 /** The maximum number of pipelined requests per connection. Legitimate clients stay far below it. */
 export const PENDING_RESPONSES_MAX = 1_000
@@ -176,18 +176,16 @@ const ABORTED: unknown = AbortSignal.abort().reason
  * Aborts when the client disconnects or half-closes, or when `ended` aborts. A half-closed client may still read, but
  * it looks the same as one that has left, so open-ended waits must stop.
  */
-export function disconnectSignal(response: ServerResponse, ended?: AbortSignal): AbortSignal {
+export function disconnectSignal(response: ServerResponse): AbortSignal {
   const { socket } = response.req
   const left = new AbortController()
   const abort = (): void => left.abort(ABORTED)
-  if (socket.readableEnded || response.destroyed || ended?.aborted === true) abort()
+  if (socket.readableEnded || response.destroyed) abort()
   // No 'close' event will follow, so the listeners below would leak.
   if (response.destroyed) return left.signal
   socket.once('end', abort)
-  ended?.addEventListener('abort', abort)
   response.once('close', () => {
     socket.off('end', abort)
-    ended?.removeEventListener('abort', abort)
     abort()
   })
   return left.signal

@@ -1,15 +1,56 @@
+import type { IncomingMessage } from 'node:http'
+
 import { SynodError } from '../../../base/errors.ts'
+import { auditError } from '../../service/audit.ts'
+import { ClientGone } from '../../service/caller.ts'
+import { chargeFailure } from '../../service/gate.ts'
 import { toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
+import { RESOURCE_METADATA_PATH, resourceUrl } from './credentials.ts'
 
-/** The request or the socket in which an error occurred. */
-export type ErrorSource = Pick<RequestContext, 'options' | 'requestId' | 'path'>
+/** How an error reaches the client. */
+export interface Rejection {
+  readonly error: unknown
+  readonly send: (problem: Problem) => void
+  /** Ends the connection without a response. */
+  readonly abort: () => void
+}
+
+/** Records the error of a request or a handshake in the audit log, and sends it as a problem. Never rejects. */
+export async function rejectRequest(
+  context: RequestContext,
+  { headers }: IncomingMessage,
+  { error, send, abort }: Rejection,
+): Promise<void> {
+  const reported = await chargeFailure(context, error)
+  reportSafely(context, abort, () => {
+    auditError(context, error)
+    // After a reset, the socket may only report its end, and would stay half open.
+    if (error instanceof ClientGone) return abort()
+    const isIdempotent = (headers['idempotency-key'] ?? headers['producer-id']) !== undefined
+    const problem = describeError(context, reported, isIdempotent)
+    context.options.traffic.responded(context.operationId, problem.status)
+    // The curl command in a hint must work for a caller that needs credentials.
+    const hint =
+      headers.authorization === undefined
+        ? problem.hint
+        : problem.hint.replace('curl -X', 'curl -H "Authorization: Bearer $SYNOD_KEY" -X')
+    send(withResourceMetadata({ ...problem, hint }, context))
+  })
+}
+
+/** Points a rejected caller to the metadata, if the cluster accepts JWTs. */
+function withResourceMetadata(problem: Problem, { ports, host }: RequestContext): Problem {
+  if (problem.status !== 401 && problem.code !== 'forbidden') return problem
+  if (!ports.access.issuers().some(({ kind }) => kind === 'jwt')) return problem
+  return { ...problem, resourceMetadata: resourceUrl(ports, host) + RESOURCE_METADATA_PATH }
+}
 
 /** Like `toProblem`, and counts the error. It logs an unexpected error, because its problem has no details. */
 export function describeError(
-  { options, requestId, path }: ErrorSource,
+  { options, requestId, path }: RequestContext,
   error: unknown,
-  isIdempotent: boolean,
+  isIdempotent = false,
 ): Problem {
   if (!(error instanceof SynodError)) options.log.error({ error, requestId, path }, 'A request failed')
   const problem = toProblem(error, requestId, path, isIdempotent)
@@ -19,7 +60,7 @@ export function describeError(
 
 /** Errors quote what strangers send, so a bug in reporting one must end only that connection, and not the process. */
 export function reportSafely(
-  { options, requestId }: ErrorSource,
+  { options, requestId }: RequestContext,
   abort: () => void,
   report: () => void,
 ): void {

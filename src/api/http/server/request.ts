@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http'
 
+import { unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
-import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
 
 export type Query = ReadonlyMap<string, string>
 
-const EMPTY: Query = new Map()
+export const NO_QUERY: Query = new Map()
 
 /**
  * Parameters that tools add automatically: cache busters (jQuery's `_`, the `r` of EventSource polyfills) and link
@@ -31,7 +31,7 @@ export function withoutToolParameters(search: string): string {
 
 /** Parses a query string. Rejects unknown and repeated parameters, so that a typo cannot silently change the result. */
 export function parseQuery(search: string, known: readonly string[]): Query {
-  if (search === '') return EMPTY
+  if (search === '') return NO_QUERY
   const query = new Map<string, string>()
   for (const part of search.split('&')) {
     if (part === '' || ADDED_BY_TOOLS.test(part)) continue
@@ -62,51 +62,16 @@ function decode(text: string): string {
   }
 }
 
-/** An integer parameter, or undefined if it is absent. */
-export function wholeNumber(
-  query: Query,
-  name: string,
-  bounds: { readonly min: number; readonly max: number },
-): number | undefined {
-  const text = query.get(name)
-  if (text === undefined) return undefined
-  const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
-  if (value >= bounds.min && value <= bounds.max) return value
-  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
-    hint: `${name} must be an integer from ${bounds.min} to ${bounds.max}.`,
-  })
-}
-
-/** A duration (`20s`, `500ms`, or plain seconds) in milliseconds, or undefined if it is absent. */
-export function duration(query: Query, name: string, maxMs: number): number | undefined {
-  const text = query.get(name)
-  if (text === undefined) return undefined
-  const match = /^(\d{1,9})(ms|s)?$/.exec(text)
-  const valueMs = match === null ? Number.NaN : Number(match[1]) * (match[2] === 'ms' ? 1 : 1000)
-  if (valueMs <= maxMs) return valueMs
-  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
-    hint: `${name} must be a duration of at most ${maxMs / 1000}s, such as ${name}=20s or ${name}=500ms.`,
-  })
-}
-
-/** One of `words`, or undefined if the parameter is absent. */
-export function choice<Word extends string>(
-  query: Query,
-  name: string,
-  words: readonly Word[],
-): Word | undefined {
-  const text = query.get(name)
-  if (text === undefined) return undefined
-  const word = words.find((candidate) => candidate === text)
-  if (word !== undefined) return word
-  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
-    hint: unknownWordHint(name, text, words),
-  })
-}
-
-/** The client disconnected before its body was complete, so no response is needed. */
-export class ClientGone extends Error {
-  override readonly name = 'ClientGone'
+/** Errors: 'malformed-request'. */
+export function decodePath(text: string): string {
+  if (!text.includes('%')) return text
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    throw new SynodError('malformed-request', `'${text.slice(0, 200)}' is not percent-encoded UTF-8.`, {
+      hint: 'Write a literal percent sign as %25.',
+    })
+  }
 }
 
 export function hasBody(request: IncomingMessage): boolean {

@@ -1,14 +1,14 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
-import { rawSocketOf } from '../../../base/listener/raw-socket.ts'
 import { escapeLineSeparators, jsonLine } from '../../../base/json-line.ts'
+import { rawSocketOf } from '../../../base/listener/raw-socket.ts'
 import type { Topic } from '../../../base/topic.ts'
+import type { Caller } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
-import type { Ports } from '../../service/ports.ts'
 import { problemHeaders, type Problem } from '../problem.ts'
-import type { RequestContext } from './context.ts'
+import type { Exchange, RequestContext } from './context.ts'
 import { AccountedResponse } from './http-connection.ts'
-import { choice, hasBody, type Query } from './request.ts'
+import { hasBody } from './request.ts'
 
 export interface FullResponse {
   readonly status: number
@@ -17,7 +17,7 @@ export interface FullResponse {
 }
 
 /** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
-function commonHeaders({ requestId, ports }: RequestContext): Record<string, string> {
+export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders {
   return {
     'Request-Id': requestId,
     'Synod-Broker': String(ports.cluster.broker),
@@ -27,48 +27,18 @@ function commonHeaders({ requestId, ports }: RequestContext): Record<string, str
 }
 
 export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
-  for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value)
+  for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value!)
   // CORS does not stop another site from embedding a response. Only a GET can be embedded, so produces omit these.
   response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
   response.setHeader('X-Frame-Options', 'DENY')
 }
 
-/** Sends a produce response. It avoids `setHeader` and spreads, which each cost several percent of a leader's time. */
-export function sendProduced(
-  response: ServerResponse,
-  context: RequestContext,
-  { status, headers, body }: FullResponse & { readonly body: string },
-): void {
-  if (response.headersSent || response.destroyed) return
-  const all: OutgoingHttpHeaders = Object.assign(commonHeaders(context), headers)
-  all['Content-Type'] = 'application/json'
-  all['Content-Length'] = Buffer.byteLength(body)
-  response.writeHead(status, all).end(body)
-}
-
-/** Sends a complete response. For HEAD, Node omits the body. */
+/** Sends a complete response, and adds its length to `headers`. For HEAD, Node omits the body. */
 export function sendResponse(response: ServerResponse, { status, headers, body }: FullResponse): void {
   if (response.headersSent || response.destroyed) return
-  if (status === 204 || status === 304) {
-    response.writeHead(status, headers)
-    response.end()
-    return
-  }
-  const byteCount = typeof body === 'string' ? Buffer.byteLength(body) : body.byteLength
-  response.writeHead(status, { ...headers, 'Content-Length': byteCount })
-  response.end(body)
-}
-
-/** Charges a response until it is sent or the client disconnects, so that clients that never read cannot exhaust memory. Errors: 'overloaded'. */
-export function reserveUntilSent(
-  { account }: RequestContext,
-  response: ServerResponse,
-  byteCount: number,
-): void {
-  if (response.destroyed) return
-  const claim = account.take('responses', byteCount)
-  response.once('close', () => claim.release())
-  if (response instanceof AccountedResponse) response.account = undefined
+  if (status === 204 || status === 304) return void response.writeHead(status, headers).end()
+  headers['Content-Length'] = Buffer.byteLength(body)
+  response.writeHead(status, headers).end(body)
 }
 
 export function sendJson(
@@ -77,7 +47,16 @@ export function sendJson(
   body: string,
   headers: OutgoingHttpHeaders = {},
 ): void {
-  sendResponse(response, { status, headers: { ...headers, 'Content-Type': 'application/json' }, body })
+  headers['Content-Type'] = 'application/json'
+  sendResponse(response, { status, headers, body })
+}
+
+/** Charges a response until it is sent or the client disconnects, so that clients that never read cannot exhaust memory. Errors: 'overloaded'. */
+export function reserveUntilSent({ account, outgoing }: Exchange, byteCount: number): void {
+  if (outgoing.destroyed) return
+  const claim = account.take('responses', byteCount)
+  outgoing.once('close', () => claim.release())
+  if (outgoing instanceof AccountedResponse) outgoing.account = undefined
 }
 
 /**
@@ -165,24 +144,23 @@ export function abortWithProblem(response: ServerResponse, problem: Problem, lim
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
 }
 
-interface RedirectRequest {
-  readonly query: Query
-  readonly topic: Topic
-  readonly partitions: Iterable<number>
+export interface RedirectQuery {
+  readonly redirect?: 'true' | 'false' | undefined
+  readonly ticket?: string | undefined
 }
 
 /**
  * For `redirect=true`: the request's URL on the broker that leads all its partitions. Undefined if that is this broker,
- * or if there is no single known leader. Errors: 'invalid-parameter'.
+ * or if there is no single known leader.
  */
 export function leaderAddress(
-  { log, cluster }: Pick<Ports, 'log' | 'cluster'>,
-  { query, topic, partitions }: RedirectRequest,
-  { path, search }: Pick<RequestContext, 'path' | 'search'>,
+  { ports: { log, cluster }, path, search }: RequestContext,
+  { redirect, ticket }: RedirectQuery,
+  topic: Topic,
+  partitions: Iterable<number>,
 ): string | undefined {
-  if (choice(query, 'redirect', ['true', 'false']) !== 'true') return undefined
-  // The ticket is used up, so the other broker would reject the request.
-  if (query.get('ticket') !== undefined) return undefined
+  // A ticket is used up, so the other broker would reject the request.
+  if (redirect !== 'true' || ticket !== undefined) return undefined
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
   const [leader] = leaders
   if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined
@@ -192,29 +170,31 @@ export function leaderAddress(
 
 /** Redirects to `leaderAddress`. Returns false, without responding, if there is none. */
 export function redirected(
-  response: ServerResponse,
-  context: RequestContext,
-  requested: RedirectRequest,
+  exchange: Exchange,
+  query: RedirectQuery,
+  topic: Topic,
+  partitions: Iterable<number>,
 ): boolean {
-  const location = leaderAddress(context.ports, requested, context)
+  const location = leaderAddress(exchange, query, topic, partitions)
   if (location === undefined) return false
-  const headers = { ...commonHeaders(context), Location: location }
-  sendResponse(response, { status: 307, headers, body: '' })
+  const headers = { ...commonHeaders(exchange), Location: location }
+  sendResponse(exchange.outgoing, { status: 307, headers, body: '' })
   return true
 }
 
 /** Like `redirected`, for a request whose body is still unread. The body is discarded. */
 export function redirectedUnread(
-  request: IncomingMessage,
-  response: ServerResponse,
-  context: RequestContext,
-  requested: RedirectRequest,
+  exchange: Exchange,
+  query: RedirectQuery,
+  topic: Topic,
+  partitions: Iterable<number>,
 ): boolean {
-  const location = leaderAddress(context.ports, requested, context)
+  const { incoming, outgoing, options } = exchange
+  const location = leaderAddress(exchange, query, topic, partitions)
   if (location === undefined) return false
-  response.shouldKeepAlive = false
-  response.writeHead(307, { Location: location, 'Content-Length': 0 })
-  response.flushHeaders()
-  endAfterBody(request, response, context.options)
+  outgoing.shouldKeepAlive = false
+  outgoing.writeHead(307, { Location: location, 'Content-Length': 0 })
+  outgoing.flushHeaders()
+  endAfterBody(incoming, outgoing, options)
   return true
 }

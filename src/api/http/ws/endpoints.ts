@@ -1,7 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
-import type { Endpoint } from '../api/endpoint.ts'
+import { hintUrl, type Caller } from '../../service/caller.ts'
+import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { groupModeSchema, groupNameSchema, memberNameSchema } from '../api/group-schemas.ts'
 import {
   consistency,
@@ -14,99 +15,92 @@ import {
   topicParams,
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
-import { hintUrl, type RequestContext } from '../server/context.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
+
+export const SUBSCRIBE_ROUTE = {
+  method: 'get',
+  path: '/v1/topics/{topic}/subscribe',
+  operationId: 'subscribeTopic',
+  tags: ['records'],
+  access: 'read',
+  summary: 'Subscribe over WebSocket: each text frame is one record as JSON',
+  description:
+    'A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a ' +
+    'subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.',
+  request: {
+    params: topicParams,
+    headers: readAfter,
+    query: z.object({
+      from,
+      partition,
+      consistency,
+      redirect,
+      ticket,
+      batch: integerParameter('Send arrays of up to this many records per frame.', {
+        min: 1,
+        max: 1_000,
+      }),
+      maxBytes: integerParameter(
+        'The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the ' +
+          '`size` of its value, and the `href` to fetch it from.',
+        { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX },
+      ),
+      values: z.enum(['only']).optional().describe('`only` sends the values without metadata.'),
+      group: groupNameSchema.optional().openapi({
+        param: {
+          description:
+            'Shares the records with the other subscribers of this consumer group. A record is acknowledged when the ' +
+            'client has received it. A new group starts at `from`, by default at the earliest record.',
+        },
+      }),
+      mode: groupModeSchema
+        .optional()
+        .openapi({ param: { description: 'The mode of the group. Default for a new group: ordered.' } }),
+      member: memberNameSchema.optional().openapi({
+        param: {
+          description: 'A member with a name keeps its partitions for one lease after it disconnects.',
+        },
+      }),
+    }),
+  },
+  responses: {
+    101: { description: 'The connection is upgraded to WebSocket.' },
+    307: redirectResponse,
+  },
+  problems: [
+    ...PARTITION_MISSING,
+    'upgrade-required',
+    ...READ_CODES,
+    'group-not-found',
+    'group-config-differs',
+    'too-many-groups',
+    'upgrade-unfinished',
+  ],
+} satisfies Route
+
+export const SESSION_ROUTE = {
+  method: 'get',
+  path: '/v1/ws',
+  operationId: 'openSession',
+  tags: ['records'],
+  access: 'anyone',
+  summary: 'Open a WebSocket session: many subscriptions and produces on one socket',
+  description:
+    'A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` ' +
+    '(the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.',
+  request: { query: z.object({ ticket }) },
+  responses: { 101: { description: 'The connection is upgraded to WebSocket.' } },
+  problems: ['upgrade-required'],
+} satisfies Route
 
 /** Upgrade requests go to subscribe.ts. These handlers only see plain HTTP requests. */
 export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
-  {
-    route: {
-      method: 'get',
-      path: '/v1/topics/{topic}/subscribe',
-      operationId: 'subscribeTopic',
-      tags: ['records'],
-      access: 'read',
-      summary: 'Subscribe over WebSocket: each text frame is one record as JSON',
-      description:
-        'A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a ' +
-        'subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.',
-      request: {
-        params: topicParams,
-        headers: readAfter,
-        query: z.object({
-          from,
-          partition,
-          consistency,
-          redirect,
-          ticket,
-          batch: integerParameter('Send arrays of up to this many records per frame.', {
-            min: 1,
-            max: 1_000,
-          }),
-          maxBytes: integerParameter(
-            'The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the ' +
-              '`size` of its value, and the `href` to fetch it from.',
-            { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX },
-          ),
-          values: z.enum(['only']).optional().describe('`only` sends the values without metadata.'),
-          group: groupNameSchema.optional().openapi({
-            param: {
-              description:
-                'Shares the records with the other subscribers of this consumer group. A record is acknowledged when the ' +
-                'client has received it. A new group starts at `from`, by default at the earliest record.',
-            },
-          }),
-          mode: groupModeSchema
-            .optional()
-            .openapi({ param: { description: 'The mode of the group. Default for a new group: ordered.' } }),
-          member: memberNameSchema.optional().openapi({
-            param: {
-              description: 'A member with a name keeps its partitions for one lease after it disconnects.',
-            },
-          }),
-        }),
-      },
-      responses: {
-        101: { description: 'The connection is upgraded to WebSocket.' },
-        307: redirectResponse,
-      },
-      problems: [
-        ...PARTITION_MISSING,
-        'upgrade-required',
-        ...READ_CODES,
-        'group-not-found',
-        'group-config-differs',
-        'too-many-groups',
-        'upgrade-unfinished',
-      ],
-    },
-    handle: requireUpgrade,
-  },
-  {
-    route: {
-      method: 'get',
-      path: '/v1/ws',
-      operationId: 'openSession',
-      tags: ['records'],
-      access: 'anyone',
-      summary: 'Open a WebSocket session: many subscriptions and produces on one socket',
-      description:
-        'A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` ' +
-        '(the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.',
-      request: { query: z.object({ ticket }) },
-      responses: { 101: { description: 'The connection is upgraded to WebSocket.' } },
-      problems: ['upgrade-required'],
-    },
-    handle: requireUpgrade,
-  },
+  endpoint({ route: SUBSCRIBE_ROUTE, handle: (c) => requireUpgrade(c.env, '?from=earliest') }),
+  endpoint({ route: SESSION_ROUTE, handle: (c) => requireUpgrade(c.env, '') }),
 ]
 
-function requireUpgrade(
-  _request: unknown,
-  _response: unknown,
-  { ports, host, path, params }: RequestContext,
-): never {
+function requireUpgrade(caller: Caller, search: string): never {
   throw new SynodError('upgrade-required', 'This is a WebSocket endpoint, but the request is plain HTTP.', {
-    hint: `wscat -c '${hintUrl({ ports, host }).replace('http', 'ws')}${path}${params.length === 0 ? '' : '?from=earliest'}'`,
+    hint: `wscat -c '${hintUrl(caller).replace('http', 'ws')}${caller.path}${search}'`,
   })
 }

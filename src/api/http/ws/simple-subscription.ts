@@ -1,78 +1,48 @@
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
+
 import { SynodError } from '../../../base/errors.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { choice, parseQuery, wholeNumber, type Query } from '../server/request.ts'
+import { isRefusal } from '../../service/audit.ts'
+import type { Caller } from '../../service/caller.ts'
+import { findGroupTarget, type GroupTarget } from '../../service/groups/lookup.ts'
+import { GroupSubscription } from '../../service/groups/subscription.ts'
+import { CREDIT_MAX } from '../../service/read/credit.ts'
+import { findTarget, resolveStart, type ReadStart } from '../../service/read/start.ts'
+import { TopicSubscription } from '../../service/read/subscription.ts'
+import { freshnessOf } from '../api/parameters.ts'
+import { inputReader, queryNamesOf, type RouteInput } from '../api/validation.ts'
+import type { RequestContext } from '../server/context.ts'
+import { describeError, reportSafely } from '../server/rejection.ts'
+import { parseQuery } from '../server/request.ts'
 import { leaderAddress } from '../server/response.ts'
-import { GROUP_MODES } from '../../../services/groups/port/settings.ts'
-import { checkMemberName } from '../records/group-fields.ts'
-import type { Need } from '../server/credentials.ts'
-import { logOf, type GatewayContext } from '../server/context.ts'
-import { TopicFollower } from '../../service/read/follower.ts'
-import type { FirstUseContext } from '../../service/groups/lookup.ts'
-import { resolvePlan } from '../../service/read/start.ts'
-import { UNREADABLE_MS_MAX } from '../../service/log-reads.ts'
-import { findTarget } from '../follow/target.ts'
-import type { Timers } from '../../../base/time/clock.ts'
-import { chunkFrames, type FrameStyle } from './batch-frames.ts'
+import { chunkFrames, uncachedFrames, type FrameStyle } from './batch-frames.ts'
+import { SUBSCRIBE_ROUTE } from './endpoints.ts'
+import { closeCodeOf } from './socket/close-code.ts'
+import type { WebSocketConnection } from './socket/connection.ts'
 import { Flow } from './socket/flow.ts'
-import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
-import { findGroupTarget, type GroupRequest } from '../../service/groups/subscription.ts'
-import { simpleGroupFeed } from './groups/simple-group.ts'
-import type { SimpleSessionOptions } from './simple-session.ts'
+import { textFrame } from './socket/frame.ts'
+import { GroupSocket, Pings, type GroupOutput } from './socket/group-socket.ts'
+import type { ServedSocket } from './socket/subscribers.ts'
 
-const PATH = /^\/v1\/topics\/([^/]+)\/subscribe$/
-const ONLY_WITH_GROUP = ['mode', 'member']
-const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect']
-const PARAMETERS = [
-  'from',
-  'batch',
-  'maxBytes',
-  'values',
-  'ticket',
-  ...ONLY_WITHOUT_GROUP,
-  'group',
-  ...ONLY_WITH_GROUP,
-]
 const CHUNK_BYTES_MAX = 256 * 1024
-const ARRAY_RECORDS_MAX = 1_000
+/** Many libraries reply to a ping only when the application has read up to it. */
+const RECORDS_PER_PING = 10
+const ONLY_WITH_GROUP = ['mode', 'member'] as const
+const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const
 
-/** A subscription with a resolved start. It holds no resources until its feed is opened. */
-type OpenFeed = SimpleSessionOptions['openFeed']
+const PARAMETERS = queryNamesOf(SUBSCRIBE_ROUTE)
+const readInput = inputReader(SUBSCRIBE_ROUTE)
+type SubscribeQuery = RouteInput<typeof SUBSCRIBE_ROUTE>['query']
 
-/** The parsed request, before any lookup. */
-export interface SubscriptionAddress {
-  readonly topicName: string
-  readonly partition: string | undefined
-  readonly from: string | undefined
-  readonly group: GroupRequest | undefined
-  readonly style: FrameStyle
-  /** Applies to the start position only. */
-  readonly freshnessOf: FreshnessOf
-  readonly query: Query
-  readonly path: string
-  readonly search: string
+/** The source of a simple subscription's records. */
+interface RecordSource {
+  /** Starts sending. A rejection ends the subscription. */
+  run(): Promise<void>
+  stop(): void
+  /** Cleans up after the socket has closed. Never rejects. */
+  end?(): Promise<void>
 }
 
-/** Errors: 'not-found', 'malformed-request', 'unknown-parameter', 'invalid-parameter'. */
-export function readAddress(request: IncomingMessage): SubscriptionAddress {
-  const url = request.url ?? '/'
-  const mark = url.indexOf('?')
-  const path = mark === -1 ? url : url.slice(0, mark)
-  const search = mark === -1 ? '' : url.slice(mark + 1)
-  const topicName = topicOf(path)
-  const query = parseQuery(search, PARAMETERS)
-  return {
-    topicName,
-    partition: query.get('partition'),
-    from: query.get('from'),
-    group: groupOf(query),
-    style: styleOf(query),
-    freshnessOf: freshnessOf(request, query),
-    query,
-    path,
-    search,
-  }
-}
+type OpenSource = (connection: WebSocketConnection, fail: (error: unknown) => void) => RecordSource
 
 /** Thrown to redirect a handshake to the leader, if the client asked for redirects. */
 export class LeaderRedirect extends Error {
@@ -85,94 +55,48 @@ export class LeaderRedirect extends Error {
   }
 }
 
-/** Finds the topic and where to start. Errors: those of `findTarget`, `resolvePlan` and `findGroupTarget`; LeaderRedirect. */
+/**
+ * Validates the handshake, and finds the topic and where to start. The result holds no resources until it is called.
+ * Errors: 'unknown-parameter', 'invalid-parameter', LeaderRedirect, and those of `findTarget`, `resolveStart` and `findGroupTarget`.
+ */
 export async function prepareSubscription(
-  gateway: GatewayContext,
-  address: SubscriptionAddress,
-  context: FirstUseContext,
-  timers: Timers,
-): Promise<OpenFeed> {
-  const { ports, options } = gateway
-  const { group, style } = address
+  context: RequestContext,
+  topicName: string,
+  requestHeaders: IncomingHttpHeaders,
+): Promise<(connection: WebSocketConnection) => ServedSocket> {
+  const { query, headers } = readInput([topicName], parseQuery(context.search, PARAMETERS), requestHeaders)
+  checkGroupParameters(query)
+  const style = styleOf(query)
+  const { group, mode, member, from, partition } = query
   if (group !== undefined) {
-    const target = await findGroupTarget(context, address, group)
-    return (connection, onFailed) => simpleGroupFeed(connection, { gateway, timers, target, style }, onFailed)
+    const target = await findGroupTarget(context, { topic: topicName, group, mode, member, from })
+    return (connection) => new SimpleSubscription(context, connection, groupSource(context, target, style))
   }
-  const { topics } = ports
-  const log = logOf(context)
-  const target = await findTarget(context, { ...address, fallback: 'latest' })
-  const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
-  const location = leaderAddress(ports, asked, address)
+  const partitions = partition === undefined ? undefined : [partition]
+  const target = await findTarget(context, { topicName, partitions, from, fallback: 'latest' })
+  const location = leaderAddress(context, query, target.topic, target.plan.keys())
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
-  const starts = await resolvePlan(context, target, timers, address.freshnessOf)
-  const { name } = target.topic
-  return (connection) =>
-    new Flow({
-      follower: new TopicFollower(log, target.topic, starts, {
-        account: connection.account,
-        ends: undefined,
-        bytesMax: CHUNK_BYTES_MAX,
-        timers,
-        retryForMs: UNREADABLE_MS_MAX,
-        topics: target.isWholeTopic ? topics : undefined,
-      }),
-      connection,
-      credit: undefined,
-      encode: (chunk) => chunkFrames(name, chunk, style),
-      fanOut: options.stages.fanOut,
-    })
+  const start = await resolveStart(context, target, freshnessOf(query, headers))
+  return (connection) => new SimpleSubscription(context, connection, topicSource(context, start, style))
 }
 
-/** Errors: 'not-found', 'malformed-request'. */
-export function needOfSubscription({ url = '/' }: IncomingMessage): Need {
-  const [, path = '', search] = /^([^?]*)\??(.*)$/s.exec(url)!
-  const group = new URLSearchParams(search).get('group') ?? undefined
-  return { requirement: group === undefined ? 'read' : 'consume', target: { topic: topicOf(path), group } }
-}
-
-function groupOf(query: Query): GroupRequest | undefined {
-  const name = query.get('group')
-  const misplaced = (name === undefined ? ONLY_WITH_GROUP : ONLY_WITHOUT_GROUP).find(
-    (each) => query.get(each) !== undefined,
+function checkGroupParameters(query: SubscribeQuery): void {
+  const hasGroup = query.group !== undefined
+  const misplaced = (hasGroup ? ONLY_WITHOUT_GROUP : ONLY_WITH_GROUP).find(
+    (name) => query[name] !== undefined,
   )
-  if (name === undefined) {
-    if (misplaced === undefined) return undefined
-    throw new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, {
-      hint: 'Name the group, for example with &group=billing.',
-    })
-  }
-  if (misplaced !== undefined) {
-    throw new SynodError('invalid-parameter', `'group' and '${misplaced}' cannot be combined.`, {
-      hint: `Leave out '${misplaced}'. A group assigns the partitions and stores the positions itself.`,
-    })
-  }
-  const member = query.get('member')
-  if (member !== undefined) checkMemberName(member)
-  return { name, mode: choice(query, 'mode', GROUP_MODES), member }
+  if (misplaced === undefined) return
+  throw hasGroup
+    ? new SynodError('invalid-parameter', `'group' and '${misplaced}' cannot be combined.`, {
+        hint: `Leave out '${misplaced}'. A group assigns the partitions and stores the positions itself.`,
+      })
+    : new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, {
+        hint: 'Name the group, for example with &group=billing.',
+      })
 }
 
-function topicOf(path: string): string {
-  const encoded = PATH.exec(path)?.[1]
-  if (encoded === undefined) {
-    throw new SynodError('not-found', `There is no WebSocket at '${path.slice(0, 200)}'.`, {
-      hint: 'Subscribe at /v1/topics/{topic}/subscribe.',
-    })
-  }
-  try {
-    return decodeURIComponent(encoded)
-  } catch (cause) {
-    throw new SynodError('malformed-request', `'${encoded.slice(0, 200)}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a plain percent sign as %25.',
-      cause,
-    })
-  }
-}
-
-function styleOf(query: Query): FrameStyle {
-  const batchMax = wholeNumber(query, 'batch', { min: 1, max: ARRAY_RECORDS_MAX })
-  const bytesMax = wholeNumber(query, 'maxBytes', { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX })
-  const values = choice(query, 'values', ['only'])
+function styleOf({ batch: batchMax, maxBytes: bytesMax, values }: SubscribeQuery): FrameStyle {
   if ((batchMax ?? bytesMax) !== undefined && values !== undefined) {
     throw new SynodError(
       'invalid-parameter',
@@ -182,4 +106,109 @@ function styleOf(query: Query): FrameStyle {
   }
   if (batchMax !== undefined) return { kind: 'arrays', batchMax, bytesMax }
   return values === undefined ? { kind: 'records', bytesMax } : { kind: 'values' }
+}
+
+function topicSource(caller: Caller, start: ReadStart, style: FrameStyle): OpenSource {
+  const { name } = start.topic
+  return (connection, onRevoked) =>
+    new Flow({
+      subscription: new TopicSubscription(caller, start, {
+        bytesMax: CHUNK_BYTES_MAX,
+        givesUp: true,
+        onRevoked,
+      }),
+      connection,
+      credit: undefined,
+      encode: (chunk) => chunkFrames(name, chunk, style),
+      fanOut: caller.options.stages.fanOut,
+    })
+}
+
+/** Automatic acks, no credit, and no frames except records. */
+function groupSource(caller: Caller, target: GroupTarget, style: FrameStyle): OpenSource {
+  const encode: GroupOutput['encode'] = (records, { source, fence }) => {
+    const framed = records.map(({ attempt, ...rest }) => ({ ...rest, members: { attempt, source, fence } }))
+    return [uncachedFrames(target.group.topic.name, framed, style)]
+  }
+  return (connection, fail) => {
+    const recordsPerPing = style.kind === 'arrays' ? style.batchMax : RECORDS_PER_PING
+    const pings = new Pings(connection, caller.options.timers)
+    const link = new GroupSocket(connection, pings, { recordsPerPing, encode, report: () => {}, fail })
+    const credit = { records: CREDIT_MAX, bytes: CREDIT_MAX }
+    const subscription = new GroupSubscription(caller, link, { credit, isAutoAck: true })
+    return {
+      run: () => subscription.join(target),
+      stop: () => subscription.stop(),
+      // The client never learns a generated member id, so it leaves even if its socket breaks.
+      end: () => subscription.end(caller.service.closing.aborted ? 'release' : 'leave'),
+    }
+  }
+}
+
+/** A socket with one subscription and no credit. Records are sent as fast as the client reads them. */
+class SimpleSubscription implements ServedSocket {
+  readonly #context: RequestContext
+  readonly #connection: WebSocketConnection
+  readonly #openSource: OpenSource
+  #source: RecordSource | undefined
+
+  constructor(context: RequestContext, connection: WebSocketConnection, openSource: OpenSource) {
+    this.#context = context
+    this.#connection = connection
+    this.#openSource = openSource
+    connection.account.onEvicted = (error) => {
+      this.#fail(error)
+      connection.evict()
+    }
+  }
+
+  async run(): Promise<void> {
+    const closed = this.#connection.closed()
+    const fail = (error: unknown): void => this.#fail(error)
+    let closeStream: (() => void) | undefined
+    try {
+      closeStream = this.#context.meter.openStream()
+      this.#source = this.#openSource(this.#connection, fail)
+      this.#source.run().catch(fail)
+    } catch (error) {
+      fail(error)
+    }
+    await closed
+    closeStream?.()
+    this.#source?.stop()
+    await this.#source?.end?.()
+  }
+
+  sweep(nowMs: number): void {
+    this.#connection.sweep(nowMs)
+  }
+
+  announceClose(): boolean {
+    return false
+  }
+
+  close(code: number, reason: string): void {
+    this.#source?.stop()
+    this.#connection.close(code, reason)
+  }
+
+  terminate(): void {
+    this.#connection.terminate()
+  }
+
+  /** Sends a final frame {"problem": …} and closes the socket. */
+  #fail(error: unknown): void {
+    if (this.#connection.isOpen)
+      reportSafely(
+        this.#context,
+        () => this.terminate(),
+        () => {
+          const problem = describeError(this.#context, error)
+          this.#connection.write([textFrame(JSON.stringify({ problem }))])
+          this.close(closeCodeOf(error), problem.code)
+        },
+      )
+    // A client that has lost its right may ignore the close frame, and must not keep its share of a group.
+    if (isRefusal(error)) void this.#source?.end?.()
+  }
 }

@@ -1,5 +1,5 @@
 import type { RecordId } from '../../../services/groups/port/status.ts'
-import { recordIdText } from '../../http/records/group-fields.ts'
+import { recordIdText } from './deliveries.ts'
 
 export interface HeldDelivery {
   readonly delivery: string

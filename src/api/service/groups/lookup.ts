@@ -1,22 +1,58 @@
 import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
-import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
-import type { GroupRef } from '../../../services/groups/port/groups.ts'
-import { groupDifferences, type GroupMode } from '../../../services/groups/port/settings.ts'
-import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Freshness } from '../../../services/log/port/log.ts'
-import { checkGroupName } from '../../http/records/group-fields.ts'
-import { hintUrl, type LookupContext, type RequestContext } from '../../http/server/context.ts'
-import { auditFirstUse, type AuditContext } from '../audit.ts'
-import { resolvePlan } from '../read/start.ts'
+import type { GroupRef } from '../../../services/groups/port/groups.ts'
+import {
+  GROUP_LIMITS,
+  groupDifferences,
+  type GroupMode,
+  type LeaseTerms,
+} from '../../../services/groups/port/settings.ts'
+import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
+import { auditFirstUse } from '../audit.ts'
+import { hintUrl, type Caller, type Need } from '../caller.ts'
 import { parseFrom } from '../read/start-position.ts'
+import { resolvePlan, type FreshnessOf } from '../read/start.ts'
+import { positionList } from '../read/subscription.ts'
+import { checkName, findTopic } from '../topics.ts'
 
-export type FirstUseContext = LookupContext & AuditContext & Pick<RequestContext, 'options'>
+export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 
-interface FirstUse {
-  readonly mode: GroupMode | undefined
+/** A group that may not exist. */
+export interface GroupName {
+  readonly topic: string
+  readonly group: string
+}
+
+/** How a worker would create its group. */
+export interface FirstUse {
+  readonly mode?: GroupMode | undefined
   /** Where a new group starts. An existing group ignores it. Default: earliest. */
-  readonly from: string | undefined
+  readonly from?: string | undefined
+}
+
+export interface JoinRequest extends GroupName, FirstUse {
+  readonly member?: string | undefined
+  /** The `fullGroupId` from an earlier subscription of the same process. */
+  readonly id?: string | undefined
+}
+
+/** The group that a subscription joins. */
+export interface GroupTarget {
+  readonly group: GroupRef & { readonly id: number }
+  readonly mode: GroupMode
+  readonly member: string | undefined
+  readonly isResumed: boolean
+  readonly terms: LeaseTerms
+}
+
+export function consumeNeed({ topic, group }: GroupName): Need {
+  return { rule: 'consume', topic, group }
+}
+
+/** For a caller that has been authorized. The group may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
+export async function findGroupRef(caller: Caller, { topic, group }: GroupName): Promise<GroupRef> {
+  checkName('group', group)
+  return { topic: await findTopic(caller, topic), name: group, holder: caller.meter.holder }
 }
 
 /** Names a group across deletions. Its `id` alone is unique only within its topic. */
@@ -24,69 +60,61 @@ export function fullGroupId({ topic }: GroupRef, id: number): string {
   return `${topic.id}-${id}`
 }
 
-/** Finds a group that the caller has used before. A new one would repeat all its work. Error: 'group-not-found'. */
-export async function findKnownGroup(
-  { ports }: LookupContext,
-  ref: GroupRef,
-  fullId: string,
-): Promise<GroupInfo> {
-  const group = await ports.groups.find(ref)
-  if (group !== undefined && fullGroupId(ref, group.id) === fullId) return group
-  throw new SynodError('group-not-found', `Group '${ref.name}' of topic '${ref.topic.name}' was deleted.`, {
-    hint: 'To work in a new group with this name, start the worker again.',
-  })
-}
-
-/** Errors: 'invalid-parameter', 'group-config-differs' if the group has another mode, and those of `createOnFirstUse`. */
-export async function findOrCreateGroup(
-  context: FirstUseContext,
-  ref: GroupRef,
-  use: FirstUse,
-): Promise<GroupInfo> {
-  checkGroupName(ref.name)
-  const group = await context.ports.groups.find(ref)
-  if (group === undefined) return createOnFirstUse(context, ref, use)
-  const differences = groupDifferences({ mode: use.mode }, group)
+/**
+ * Creates the group on first use, unless the worker has used it before: a new one would repeat all its work.
+ * Errors: 'group-config-differs' if the group has another mode, and those of `Caller.authorize`, `findGroupRef` and
+ * `createOnFirstUse`.
+ */
+export async function findGroupTarget(caller: Caller, request: JoinRequest): Promise<GroupTarget> {
+  const { mode, member, id } = request
+  caller.authorize(consumeNeed(request))
+  const ref = await findGroupRef(caller, request)
+  const found = await caller.ports.groups.find(ref)
+  if (id !== undefined && (found === undefined || fullGroupId(ref, found.id) !== id))
+    throw new SynodError('group-not-found', `Group '${ref.name}' of topic '${ref.topic.name}' was deleted.`, {
+      hint: 'To work in a new group with this name, start the worker again.',
+    })
+  const differences = found === undefined || id !== undefined ? [] : groupDifferences({ mode }, found)
   if (differences.length > 0) throw groupConfigDiffers(ref.name, differences)
-  return group
+  const group = found ?? (await createOnFirstUse(caller, ref, request))
+  const isResumed = id !== undefined
+  return { group: { ...ref, id: group.id }, mode: group.mode, member, isResumed, terms: group.config }
 }
 
 /** Errors: 'group-not-found' if `autoCreateGroups` is off, and those of `resolvePositions` and `ConsumerGroups.create`. */
 export async function createOnFirstUse(
-  context: FirstUseContext,
+  caller: Caller,
   ref: GroupRef,
   { mode, from }: FirstUse,
 ): Promise<GroupInfo> {
-  const { ports, options, host } = context
   const { topic, name } = ref
-  if (!options.autoCreateGroups) {
+  const path = `/v1/topics/${topic.name}/groups/${name}`
+  if (!caller.options.autoCreateGroups) {
     const body = mode === undefined ? '' : ` -d '{"mode":"${mode}"}'`
     throw new SynodError(
       'group-not-found',
       `Topic '${topic.name}' has no group '${name}', and autoCreateGroups is off.`,
-      {
-        hint: `Create it: curl -X PUT ${hintUrl({ ports, host })}/v1/topics/${topic.name}/groups/${name}${body}`,
-      },
+      { hint: `Create it: curl -X PUT ${hintUrl(caller)}${path}${body}` },
     )
   }
-  const starts = await resolvePositions(context, topic, from)
-  const create = () => ports.groups.create(ref, { mode, config: {}, starts })
-  const path = `/v1/topics/${topic.name}/groups/${name}`
-  return (await auditFirstUse(context, { event: 'createGroup', path, fields: { mode, from } }, create)).group
+  const starts = await resolvePositions(caller, topic, from)
+  caller.authorize(consumeNeed({ topic: topic.name, group: name }))
+  const create = () => caller.ports.groups.create(ref, { mode, config: {}, starts })
+  return (await auditFirstUse(caller, { operationId: 'createGroup', path, fields: { mode, from } }, create))
+    .group
 }
 
-/** Converts `from` to offsets. Errors: those of `parseFrom` and `resolvePlan`. */
+/** Converts `from` to offsets, for a caller that has been authorized. Errors: those of `parseFrom` and `resolvePlan`. */
 export async function resolvePositions(
-  context: LookupContext,
+  caller: Caller,
   topic: Topic,
   from: string | undefined,
-  partitions: readonly number[] = topic.partitions.map(({ partition }) => partition),
+  partitions: readonly number[] = [...topic.partitions.keys()],
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
-  context.meter.payPartitions(plan.size)
+  caller.meter.payPartitions(plan.size)
   // The group keeps the result, so `latest` must not come from a replica that lags, or a deposed leader.
-  const freshnessOf = (partition: number): Freshness | undefined =>
+  const freshnessOf: FreshnessOf = (partition) =>
     plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'linearizable' }
-  const offsets = await resolvePlan(context, { topic, plan }, SYSTEM_CLOCK, freshnessOf)
-  return [...offsets].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+  return positionList(await resolvePlan(caller, { topic, plan }, freshnessOf))
 }

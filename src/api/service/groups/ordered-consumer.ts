@@ -1,24 +1,34 @@
 import { randomBytes } from 'node:crypto'
+
+import { invariant } from '../../../base/invariant.ts'
 import {
   claimOf,
   type Assignment,
   type PartitionClaim,
   type GroupMember,
+  type GroupRef,
   type MemberCommit,
   type MemberListener,
 } from '../../../services/groups/port/groups.ts'
 import type { LeaseTerms } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
-import { invariant } from '../../../base/invariant.ts'
-import { AssignmentReader, type ReadPosition } from './assignment-reader.ts'
-import type { Ack, Acked, Consumer, ConsumerContext, Ending, FencedPartition } from '../../http/ws/groups/consumer.ts'
-import type { Outbox } from './worker.ts'
+import { progressOf, type ReadProgress } from '../read/subscription.ts'
+import { AssignmentReader, type AssignedPosition } from './assignment-reader.ts'
+import type { GroupTarget } from './lookup.ts'
+import type {
+  Acked,
+  ConnectedWorker,
+  FencedPartition,
+  ModeConsumer,
+  WorkerAck,
+  WorkerEnding,
+} from './worker.ts'
 
 const GENERATED_PREFIX = '_'
 /** The record that a client was working on is near its last ack, however many it has buffered. */
 const SUSPECTS_MAX = 50
 
-interface OwnedPartition extends ReadPosition {
+interface OwnedPartition extends AssignedPosition {
   /** `released` is final, even while the release is still on its way to the coordinator. */
   state: 'reading' | 'revoking' | 'released'
   /** The highest durable position. */
@@ -28,9 +38,10 @@ interface OwnedPartition extends ReadPosition {
 }
 
 /** A member of an ordered group: tracks its partitions, and turns the client's acks into commits. */
-export class OrderedConsumer implements Consumer, MemberListener {
+export class OrderedConsumer implements ModeConsumer, MemberListener {
   readonly member: string
-  readonly #context: ConsumerContext
+  readonly #worker: ConnectedWorker
+  readonly #group: GroupRef
   readonly #reader: AssignmentReader<OwnedPartition>
   readonly #owned = new Map<number, OwnedPartition>()
   /** The partitions whose next records may be killing the members. */
@@ -44,34 +55,26 @@ export class OrderedConsumer implements Consumer, MemberListener {
   /** A client that never learned its generated id cannot rejoin under it. */
   #canRejoin: boolean
 
-  constructor(
-    context: ConsumerContext,
-    outbox: Outbox,
-    { member, isResumed }: { readonly member: string | undefined; readonly isResumed: boolean },
-  ) {
+  constructor(worker: ConnectedWorker, { group, member, isResumed }: GroupTarget) {
     this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
     this.#canRejoin = member !== undefined
-    this.#context = context
+    this.#worker = worker
+    this.#group = group
     this.#isResumed = isResumed
-    this.#reader = new AssignmentReader<OwnedPartition>(context, outbox, {
+    this.#reader = new AssignmentReader<OwnedPartition>(worker, group.topic, {
       onTrimmed: (owned, fromOffset) => this.#skipped(owned, fromOffset),
       recordsMax: () => this.#recordsMax(),
     })
   }
 
-  progress(): { highWatermark: number; lag: number } {
-    const sums = { highWatermark: 0, lag: 0 }
-    for (const owned of this.#owned.values()) {
-      const highWatermark = this.#reader.highWatermarkOf(owned)
-      sums.highWatermark += highWatermark
-      sums.lag += highWatermark - owned.sentOffset
-    }
-    return sums
+  progress(): ReadProgress {
+    const positions = [...this.#owned].map(([partition, { sentOffset }]) => [partition, sentOffset] as const)
+    return progressOf(positions, this.#reader.highWatermarks)
   }
 
   async join(): Promise<void> {
-    const { gateway, group } = this.#context
-    this.#membership = await gateway.ports.groups.join(group, this.member, this, this.#isResumed)
+    const { groups } = this.#worker.caller.ports
+    this.#membership = await groups.join(this.#group, this.member, this, this.#isResumed)
   }
 
   start(): void {
@@ -91,11 +94,11 @@ export class OrderedConsumer implements Consumer, MemberListener {
 
   tick(): void {
     const wasSilent = this.#isSilent
-    this.#isSilent = this.silentMs() >= this.#context.leaseMs() / 2
+    this.#isSilent = this.silentMs() >= this.#worker.terms.leaseMs / 2
     if (this.#isSilent && !wasSilent) this.#reportSilence()
   }
 
-  async ack(ack: Ack): Promise<Acked> {
+  async ack(ack: WorkerAck): Promise<Acked> {
     const lost: RecordId[] = []
     const accepted: RecordId[] = []
     /** Adds the current fence to an item, or drops it if the client has no claim to the record at `offset`. */
@@ -122,21 +125,21 @@ export class OrderedConsumer implements Consumer, MemberListener {
       const owned = this.#find(position)!
       return position.nextOffset > owned.ackedOffset && position.nextOffset <= owned.sentOffset
     })
-    if (!isProgress || failed.length + release.length + extend.length > 0) this.#context.payWrite()
+    if (!isProgress || failed.length + release.length + extend.length > 0) this.#worker.link.payWrite()
     this.#setState(release, 'released')
     const stale = await this.#commit({ positions, failed, release, ...(extend.length > 0 && { extend }) })
     return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
   }
 
-  async end(how: Ending): Promise<void> {
+  async end(how: WorkerEnding): Promise<void> {
     const hasLeft = how !== 'detach' && (this.#isDraining || this.member.startsWith(GENERATED_PREFIX))
-    if (how === 'detach' && !this.#context.gateway.closing.aborted) this.#reportSilence()
+    if (how === 'detach' && !this.#worker.caller.service.closing.aborted) this.#reportSilence()
     this.#owned.clear()
     await this.#membership?.end(hasLeft || !this.#canRejoin ? 'leave' : 'detach')
   }
 
   silentMs(): number {
-    return this.#context.silentMs()
+    return this.#worker.link.silentMs
   }
 
   leasedCount(): number {
@@ -166,13 +169,13 @@ export class OrderedConsumer implements Consumer, MemberListener {
       attempt,
       source,
     }))
-    this.#context.report({ type: 'assigned', partitions })
+    this.#worker.report({ type: 'assigned', partitions })
     this.#setState(assignments, 'reading')
   }
 
   revoking(claims: readonly PartitionClaim[], inMs: number): void {
     this.#setState(claims, 'revoking')
-    this.#context.report({
+    this.#worker.report({
       type: 'revoking',
       partitions: claims.map(claimOf),
       inMs,
@@ -183,17 +186,17 @@ export class OrderedConsumer implements Consumer, MemberListener {
   revoked(claims: readonly PartitionClaim[], reason: Parameters<MemberListener['revoked']>[1]): void {
     this.#setState(claims, 'released')
     for (const { assignment } of this.#findAll(claims)) this.#owned.delete(assignment.partition)
-    this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
+    this.#worker.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
   }
 
   configured({ paused, ...terms }: LeaseTerms & { readonly paused: boolean }): void {
     this.#isPaused = paused
     this.#updateReader()
-    this.#context.setTerms(terms)
+    this.#worker.setTerms(terms)
   }
 
   ended(error: Error): void {
-    this.#context.fail(error)
+    this.#worker.fail(error)
   }
 
   #find({ partition, fence }: FencedPartition): OwnedPartition | undefined {
@@ -233,7 +236,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
 
   /** With automatic acks, the unacknowledged records are those that the client has not even received. */
   #reportSilence(): void {
-    if (this.#context.isAutoAck) return
+    if (this.#worker.isAutoAck) return
     const isAlone = this.leasedCount() === 1
     const silent = [...this.#owned.values()]
       .filter((owned) => unackedCount(owned) > 0)
@@ -250,13 +253,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     const { assignment, sentOffset: logStart, gap } = owned
     owned.gap = { fromOffset: gap?.logStart === fromOffset ? gap.fromOffset : fromOffset, logStart }
     const resumeFrom = [{ partition: assignment.partition, nextOffset: logStart }]
-    this.#context.report({
-      type: 'reset',
-      epoch: 0,
-      reason: 'offset-trimmed',
-      lost: logStart - fromOffset,
-      resumeFrom,
-    })
+    this.#worker.report({ type: 'reset', lost: logStart - fromOffset, resumeFrom })
     this.#advance([assignment])
   }
 
@@ -279,7 +276,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
 
   /** Takes the steps that only waited for earlier records to be acknowledged. */
   #advance(claims: readonly PartitionClaim[]): void {
-    const { isAutoAck, fail } = this.#context
+    const { isAutoAck, fail } = this.#worker
     const release: PartitionClaim[] = []
     for (const owned of this.#findAll(claims)) {
       const { assignment, state, gap, ackedOffset, sentOffset } = owned

@@ -1,14 +1,22 @@
-import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { Fetched, GroupRef, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
-import { READER_SCHEDULER, whileReserving } from '../read/scheduler.ts'
-import { recordIdText } from '../../http/records/group-fields.ts'
 import { creditBytesOf, type Credit } from '../read/credit.ts'
-import type { Ack, Acked, Consumer, ConsumerContext, Ending } from '../../http/ws/groups/consumer.ts'
+import { READER_SCHEDULER } from '../read/scheduler.ts'
+import type { ReadProgress } from '../read/subscription.ts'
+import { fetchCharged, namedRecords, recordIdText } from './deliveries.ts'
 import { HeldDeliveries } from './held-deliveries.ts'
-import { idOf, type Outbox } from './worker.ts'
-import { retryCall } from '../../http/ws/groups/retry-call.ts'
+import type { GroupTarget } from './lookup.ts'
 import { Settlements } from './settlements.ts'
+import {
+  idOf,
+  type Acked,
+  type ConnectedWorker,
+  type ModeConsumer,
+  type WorkerAck,
+  type WorkerEnding,
+} from './worker.ts'
 
 /** An idle worker costs only this pending fetch. */
 const WAIT_MS = 20_000
@@ -17,11 +25,12 @@ const FETCH_BYTES_MAX = 256 * 1024
 const HELD_RECORDS_MAX = 5_000
 
 /** Fetches records from a queue as far as the credit allows, and settles their deliveries. */
-export class QueueConsumer implements Consumer {
+export class QueueConsumer implements ModeConsumer {
   readonly member = undefined
-  readonly #context: ConsumerContext
-  readonly #outbox: Outbox
-  readonly #worker: string | undefined
+  readonly #worker: ConnectedWorker
+  readonly #group: GroupRef
+  readonly #name: string | undefined
+  readonly #timers: Timers
   readonly #held = new HeldDeliveries()
   readonly #settlements: Settlements
   /** The latest delivery of a record that is suspected of crashing its workers. */
@@ -32,50 +41,51 @@ export class QueueConsumer implements Consumer {
   /** Cancels the waiting fetch. It is replaced only after it was used. */
   #fetching = new AbortController()
 
-  constructor(context: ConsumerContext, outbox: Outbox, worker: string | undefined) {
-    this.#context = context
-    this.#outbox = outbox
+  constructor(worker: ConnectedWorker, { group, member }: GroupTarget) {
     this.#worker = worker
-    outbox.signal.addEventListener('abort', () => this.#fetching.abort())
-    const { gateway, group } = context
+    this.#group = group
+    this.#name = member
+    this.#timers = worker.caller.options.timers
+    worker.signal.addEventListener('abort', () => this.#fetching.abort())
+    const { ports } = worker.caller
     this.#settlements = new Settlements((settlement) =>
-      retryCall(context, () => gateway.ports.groups.settle(group, settlement)),
+      worker.retry(() => ports.groups.settle(group, settlement)),
     )
   }
 
   /** A worker has no partitions of its own. */
-  progress(): { highWatermark: number; lag: number } {
+  progress(): ReadProgress {
     return { highWatermark: 0, lag: 0 }
   }
 
   start(): void {
     this.#running = this.#run().catch((error: unknown) => {
       // After a stop, the subscription must still take acks.
-      if (this.#outbox.isOpen) this.#context.fail(error)
+      if (this.#worker.isOpen) this.#worker.fail(error)
     })
   }
 
   tick(): void {
-    const { timers, isAutoAck, leaseMs, fail } = this.#context
-    const nowMs = timers.nowMs()
+    const { isAutoAck, terms, fail } = this.#worker
+    const nowMs = this.#timers.nowMs()
     // A late ack still counts if no other worker has the record, so remember a delivery for one more lease.
-    this.#held.removeExpired(nowMs - leaseMs())
-    this.#outbox.wake()
+    this.#held.removeExpired(nowMs - terms.leaseMs)
+    this.#worker.wake()
     // Otherwise the client's own records would come back to it when they expire, and its late acks would not count.
     if (!this.#isClientAlive()) return this.#fetching.abort()
     if (!isAutoAck) return
     // A client with automatic acks cannot extend the records that it has not read yet.
-    if (this.#held.all().some(({ expiresAtMs }) => expiresAtMs - nowMs < leaseMs() / 2))
+    if (this.#held.all().some(({ expiresAtMs }) => expiresAtMs - nowMs < terms.leaseMs / 2))
       this.#extendAll().catch(fail)
   }
 
-  async ack(ack: Ack): Promise<Acked> {
+  async ack(ack: WorkerAck): Promise<Acked> {
     const { delivery, done, failed, released, delayMs, extend } = ack
     if (delivery !== undefined) return this.#settle({ delivery, done, failed, released, delayMs, extend })
     const byDelivery = <Id extends RecordId>(records: readonly Id[] = []) =>
       groupBy(records, (record) => this.#held.deliveryOf(record))
     const [acks, nacks, releases] = [byDelivery(done), byDelivery(failed), byDelivery(released)]
-    const results = [...byDelivery(recordsOf(ack))].map(async ([held, records]) =>
+    const results = [...byDelivery(namedRecords(ack))].map(async ([held, records]) =>
       held === undefined
         ? { lost: records }
         : this.#settle({
@@ -89,10 +99,10 @@ export class QueueConsumer implements Consumer {
     return combined(extend === true ? [...results, this.#extendAll()] : results)
   }
 
-  async end(how: Ending): Promise<void> {
+  async end(how: WorkerEnding): Promise<void> {
     // Only this socket's pongs can acknowledge automatically, so those leases are of no more use.
-    const held = how === 'detach' && !this.#context.isAutoAck ? [] : this.#held.all()
-    const isBlameless = how === 'release' || (how === 'detach' && this.#context.gateway.closing.aborted)
+    const held = how === 'detach' && !this.#worker.isAutoAck ? [] : this.#held.all()
+    const isBlameless = how === 'release' || (how === 'detach' && this.#worker.caller.service.closing.aborted)
     const rest = { as: isBlameless ? 'released' : 'abandoned' } as const
     await Promise.all([
       this.#running,
@@ -102,8 +112,8 @@ export class QueueConsumer implements Consumer {
 
   async #run(): Promise<void> {
     for (;;) {
-      const allowance = await this.#outbox.allowance(() => this.#mayFetch())
-      if (allowance === undefined || !this.#outbox.isOpen) return
+      const allowance = await this.#worker.allowance(() => this.#mayFetch())
+      if (allowance === undefined || !this.#worker.isOpen) return
       if (this.#fetching.signal.aborted) this.#fetching = new AbortController()
       const { signal } = this.#fetching
       const fetched = await this.#fetch(allowance, signal).catch((error: unknown) => {
@@ -116,22 +126,21 @@ export class QueueConsumer implements Consumer {
   #mayFetch(): boolean {
     // If two suspects shared a worker, the harmless one would be parked along with the one that crashes it.
     const isolated = this.#isolated === undefined ? undefined : this.#held.get(this.#isolated)
-    if (isolated !== undefined && isolated.expiresAtMs > this.#context.timers.nowMs()) return false
+    if (isolated !== undefined && isolated.expiresAtMs > this.#timers.nowMs()) return false
     return this.#held.recordCount < HELD_RECORDS_MAX && this.#isClientAlive()
   }
 
   #isClientAlive(): boolean {
-    return this.#context.silentMs() < this.#context.leaseMs() / 3
+    return this.#worker.link.silentMs < this.#worker.terms.leaseMs / 3
   }
 
   #fetch({ records, bytes }: Credit, signal: AbortSignal): Promise<Fetched> {
-    const { gateway, group, account } = this.#context
     const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
     // Records that do not fit must be released again, which costs a log entry.
     const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const request = {
       mode: 'queue',
-      worker: this.#worker,
+      worker: this.#name,
       limit: Math.min(
         records,
         fitting,
@@ -142,47 +151,45 @@ export class QueueConsumer implements Consumer {
       waitMs: WAIT_MS,
       signal,
     } as const
-    const fetch = () =>
-      whileReserving(account, (reserve) => gateway.ports.groups.fetch(group, { ...request, reserve }))
-    return retryCall(this.#context, fetch, signal)
+    return this.#worker.retry(() => fetchCharged(this.#worker.caller, this.#group, request), signal)
   }
 
   async #deliver({ delivery, records, leaseMs, terms, isIsolated }: Fetched): Promise<void> {
     if (delivery === undefined) return
-    const { timers, account } = this.#context
-    const expiresAtMs = timers.nowMs() + leaseMs
+    const { account } = this.#worker.caller
+    const expiresAtMs = this.#timers.nowMs() + leaseMs
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#meanRecordBytes = bytes / records.length
     account.hold(records, bytes)
     await READER_SCHEDULER.enter(bytes, account.turn)
     account.drop(records)
-    if (!this.#outbox.isOpen || !this.#isClientAlive()) {
+    if (!this.#worker.isOpen || !this.#isClientAlive()) {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return
     }
-    if (terms !== undefined) this.#context.setTerms(terms)
+    if (terms !== undefined) this.#worker.setTerms(terms)
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
     if (isIsolated) this.#isolated = delivery
-    const leftMs = Math.max(0, Math.floor(expiresAtMs - timers.nowMs()))
+    const leftMs = Math.max(0, Math.floor(expiresAtMs - this.#timers.nowMs()))
     // Each partition has its own source.
     for (const [source, ofPartition] of groupBy(records, (record) => record.source))
-      this.#outbox.send(ofPartition, { source, delivery, leaseMs: leftMs })
+      this.#worker.send(ofPartition, { source, delivery, leaseMs: leftMs })
   }
 
   async #settle(settlement: Settlement): Promise<Acked> {
     const { delivery, extend } = settlement
-    const named = recordsOf(settlement)
+    const named = namedRecords(settlement)
     const isHeld = this.#held.remove(delivery, named)
     const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
-    if (!isProgress) this.#context.payWrite()
+    if (!isProgress) this.#worker.link.payWrite()
     const { lost, leaseMs, terms } = await (isHeld && (settlement.released?.length ?? 0) === 0
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
     // A busy worker gets no delivery that would tell it of a new time limit.
-    if (terms !== undefined) this.#context.setTerms(terms)
+    if (terms !== undefined) this.#worker.setTerms(terms)
     const held = this.#held.get(delivery)
-    if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#context.timers.nowMs() + leaseMs
+    if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#timers.nowMs() + leaseMs
     return { lost, leaseMs }
   }
 
@@ -193,10 +200,6 @@ export class QueueConsumer implements Consumer {
     ).finally(() => (this.#extendingAll = undefined))
     return this.#extendingAll
   }
-}
-
-function recordsOf({ done = [], failed = [], released = [] }: Ack): RecordId[] {
-  return [...done, ...failed, ...released]
 }
 
 function intersection(left: readonly RecordId[], right: readonly RecordId[]): RecordId[] {

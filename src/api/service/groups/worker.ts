@@ -1,36 +1,144 @@
-import type { RecordId } from '../../../services/groups/port/status.ts'
-import type { WebSocketConnection } from '../../http/ws/socket/connection.ts'
-import { creditBytesOf, granted, type Credit, type CreditGrant } from '../read/credit.ts'
-import { frameSizedSlices } from '../../http/ws/socket/frame-size.ts'
-import type { GroupOutput, GroupRecord, RecordLease } from '../../http/ws/groups/consumer.ts'
-import type { Pings } from '../../http/ws/socket/group-socket.ts'
+import { hasCode, isTransient } from '../../../base/errors.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type {
+  Assignment,
+  Failure,
+  LeasedRecord,
+  MemberListener,
+  PartitionClaim,
+} from '../../../services/groups/port/groups.ts'
+import type { LeaseTerms } from '../../../services/groups/port/settings.ts'
+import type { GroupPosition, RecordId } from '../../../services/groups/port/status.ts'
+import type { Caller } from '../caller.ts'
+import { retryFor, UNREADABLE_MS_MAX } from '../log-reads.ts'
+import { creditBytesOf, granted, type Credit } from '../read/credit.ts'
+import type { ReadProgress } from '../read/subscription.ts'
 
 /** With automatic acks: records that were sent and whose ack is not yet durable. */
 const UNACKED_RECORDS_MAX = 1_000
+/** While this many acks wait for the coordinator, the client gets no new records. */
+const PENDING_ACKS_MAX = 2_000
 
-export interface OutboxOptions {
-  readonly connection: WebSocketConnection
-  readonly pings: Pings
-  readonly output: GroupOutput
-  readonly credit: Credit
-  readonly isAutoAck: boolean
-  /** While this is true, no records are sent. Call `wake` when it changes. */
-  readonly isBlocked: () => boolean
-  /** Acknowledges records that the client has received. Never rejects. */
-  readonly autoAck: (records: readonly RecordId[], lease: RecordLease) => Promise<void>
+/** A record as a group subscription sends it. */
+export type GroupRecord = Pick<LeasedRecord, 'partition' | 'record' | 'attempt'>
+
+/** The terms on which a client holds records: a `fence` in ordered mode, or else a `delivery` and its time. */
+export interface RecordLease {
+  readonly source: string
+  readonly fence?: number
+  readonly delivery?: string
+  readonly leaseMs?: number
 }
 
-/** Sends the records of a group subscription, limited by its credit, its socket and its outstanding acks. */
-export class Outbox {
-  readonly #options: OutboxOptions
+/** What the member of an ordered group is told besides its records. */
+export type MemberEvent =
+  | { readonly type: 'assigned'; readonly partitions: Omit<Assignment, 'isolateBelow'>[] }
+  | { readonly type: 'revoking'; readonly partitions: PartitionClaim[]; readonly inMs: number }
+  | { readonly type: 'revoked'; readonly partitions: PartitionClaim[]; readonly reason: RevokeReason }
+  | { readonly type: 'reset'; readonly lost: number; readonly resumeFrom: GroupPosition[] }
+
+type RevokeReason = Parameters<MemberListener['revoked']>[1]
+
+/** What a protocol provides for one subscription to a group. */
+export interface WorkerLink {
+  readonly isOpen: boolean
+  /** The time since the client last sent anything. */
+  readonly silentMs: number
+  /** Undefined if records can be sent now. Otherwise ask again when the promise has resolved. */
+  room(): Promise<void> | undefined
+  /** Sends records of one partition. `onReceived` asks to be told, in order, which of them have reached the client. */
+  send(
+    records: readonly GroupRecord[],
+    lease: RecordLease,
+    onReceived: ((records: readonly RecordId[]) => void) | undefined,
+  ): void
+  report(event: MemberEvent): void
+  /** From now on, asks the client for a sign of life and calls `tick` at least every sixth of the lease. */
+  keepAlive(leaseMs: number, tick: () => void): void
+  /** Charges the caller for an ack that does not finish records. Only such acks can be repeated without end. */
+  payWrite(): void
+  /** The subscription has failed. The protocol tells the client, and then calls `GroupSubscription.end`. */
+  fail(error: unknown): void
+  /** Stops `keepAlive`, and forgets the pending `onReceived`. */
+  release(): void
+}
+
+export interface FencedPartition {
+  readonly partition: number
+  /** Default: the current fence. */
+  readonly fence?: number | undefined
+}
+
+/** What a worker reports: `positions` and `release` in ordered mode, `delivery`, `done` and `released` in a queue. */
+export interface WorkerAck {
+  readonly failed?:
+    readonly (RecordId & Failure & FencedPartition & { readonly isReleased?: boolean })[] | undefined
+  readonly positions?: readonly (FencedPartition & { readonly nextOffset: number })[] | undefined
+  readonly release?: readonly FencedPartition[] | undefined
+  readonly delivery?: string | undefined
+  readonly done?: readonly RecordId[] | undefined
+  readonly released?: readonly RecordId[] | undefined
+  /** How long the `released` records wait. */
+  readonly delayMs?: number | undefined
+  readonly extend?: boolean | undefined
+}
+
+export interface Acked {
+  readonly lost: readonly RecordId[]
+  readonly leaseMs?: number | undefined
+}
+
+/**
+ * What happens to unacknowledged work when a subscription ends. `detach`: the client may still be working, so its
+ * leases run on. `leave`: it has stopped. `release`: it has stopped, and that work counts no attempt.
+ */
+export type WorkerEnding = 'detach' | 'leave' | 'release'
+
+/** The part of a subscription that depends on the group's mode. */
+export interface ModeConsumer {
+  readonly member: string | undefined
+  progress(): ReadProgress
+  join?(): Promise<void>
+  /** Sends records until the worker stops. */
+  start(): void
+  /** The client is stopping. The worker has already stopped. */
+  drain?(): void
+  /** Sends no records of these partitions, until the next call. */
+  pause?(partitions: readonly number[]): void
+  /** Called at least every sixth of the lease. */
+  tick(): void
+  /** Resolves when the ack is durable. */
+  ack(ack: WorkerAck): Promise<Acked>
+  /** Called once, after `join` and all acks have finished. */
+  end(how: WorkerEnding): Promise<void>
+}
+
+export interface WorkerOptions {
+  readonly credit: Credit
+  /** A record is acknowledged when the client has received it. */
+  readonly isAutoAck: boolean
+}
+
+/** The client of a group subscription as its consumer sees it: its credit, its pending acks, and the terms of its lease. */
+export class ConnectedWorker {
+  readonly caller: Caller
+  readonly link: WorkerLink
+  readonly isAutoAck: boolean
+  readonly pendingAcks = new Set<Promise<Acked>>()
+  consumer: ModeConsumer | undefined
+  terms: LeaseTerms = { leaseMs: Infinity, timeoutMs: null }
+  /** The subscription is ending, so the client is told nothing more. */
+  isEnding = false
   readonly #stopping = new AbortController()
   #credit: Credit
   #unackedCount = 0
   #wake: (() => void) | undefined
 
-  constructor(options: OutboxOptions) {
-    this.#options = options
-    this.#credit = options.credit
+  constructor(caller: Caller, link: WorkerLink, { credit, isAutoAck }: WorkerOptions) {
+    this.caller = caller
+    this.link = link
+    this.isAutoAck = isAutoAck
+    this.#credit = credit
   }
 
   get credit(): Credit {
@@ -43,10 +151,10 @@ export class Outbox {
   }
 
   get isOpen(): boolean {
-    return !this.signal.aborted && this.#options.connection.isOpen
+    return !this.signal.aborted && this.link.isOpen
   }
 
-  grant(grant: CreditGrant): void {
+  grant(grant: Credit): void {
     this.#credit = granted(this.#credit, grant)
     this.wake()
   }
@@ -55,14 +163,14 @@ export class Outbox {
    * Waits until records may be sent and `isReady` holds. Returns how much may be sent, or undefined after `stop`.
    * Calls must not overlap. Call `wake` when `isReady` changes.
    */
-  async allowance(isReady: () => boolean = () => true): Promise<Credit | undefined> {
-    const { connection, isBlocked } = this.#options
+  async allowance(isReady: () => boolean): Promise<Credit | undefined> {
     while (this.isOpen) {
       const records = Math.min(this.#credit.records, UNACKED_RECORDS_MAX - this.#unackedCount)
       const { bytes } = this.#credit
-      const room = connection.recordRoom()
+      const room = this.link.room()
       if (room !== undefined) await room
-      else if (records > 0 && bytes > 0 && !isBlocked() && isReady()) return { records, bytes }
+      else if (records > 0 && bytes > 0 && this.pendingAcks.size < PENDING_ACKS_MAX && isReady())
+        return { records, bytes }
       else await new Promise<void>((resolve) => (this.#wake = resolve))
     }
     return undefined
@@ -70,15 +178,45 @@ export class Outbox {
 
   /** The records belong to one partition and fit the latest allowance. */
   send(records: readonly GroupRecord[], lease: RecordLease): void {
-    const { connection, output, isAutoAck } = this.#options
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#credit = { records: this.#credit.records - records.length, bytes: this.#credit.bytes - bytes }
-    // A client may acknowledge each record, and return its credit.
-    connection.pace.expect(2 * records.length)
-    for (const slice of frameSizedSlices(records, isAutoAck ? output.recordsPerPing : Infinity)) {
-      connection.writeRecords(output.encode(slice, lease))
-      if (isAutoAck) this.#ackOnReceipt(slice.map(idOf), lease)
+    if (this.isAutoAck) this.#unackedCount += records.length
+    this.link.send(records, lease, this.isAutoAck ? (ids) => void this.#autoAck(ids, lease) : undefined)
+  }
+
+  async ack(ack: WorkerAck): Promise<Acked> {
+    invariant(this.consumer !== undefined, 'Acks follow the start of a subscription.')
+    const pending = this.consumer.ack(ack)
+    this.pendingAcks.add(pending)
+    try {
+      return await pending
+    } finally {
+      this.pendingAcks.delete(pending)
+      this.wake()
     }
+  }
+
+  setTerms({ leaseMs, timeoutMs }: LeaseTerms): void {
+    if (this.isEnding || (leaseMs === this.terms.leaseMs && timeoutMs === this.terms.timeoutMs)) return
+    this.terms = { leaseMs, timeoutMs }
+    this.link.keepAlive(leaseMs, () => this.consumer?.tick())
+  }
+
+  report(event: MemberEvent): void {
+    if (!this.isEnding) this.link.report(event)
+  }
+
+  /** Ends the subscription. */
+  readonly fail = (error: unknown): void => {
+    if (!this.isEnding) this.link.fail(error)
+  }
+
+  /** Repeats a call while the group has no coordinator. All calls about groups are safe to repeat. */
+  retry<T>(call: () => Promise<T>, signal = this.caller.service.closing): Promise<T> {
+    const mayRetry = (error: unknown): boolean =>
+      !signal.aborted &&
+      (hasCode(error, 'outcome-unknown') || isTransient(error, 'read') || isTransient(error, 'append'))
+    return retryFor(UNREADABLE_MS_MAX, this.caller.options.timers, call, mayRetry)
   }
 
   wake(): void {
@@ -91,15 +229,15 @@ export class Outbox {
     this.wake()
   }
 
-  #ackOnReceipt(records: readonly RecordId[], lease: RecordLease): void {
-    const { pings, autoAck } = this.#options
-    this.#unackedCount += records.length
-    pings.requestReceipt(this, () => {
-      void autoAck(records, lease).then(() => {
-        this.#unackedCount -= records.length
-        this.wake()
-      })
-    })
+  async #autoAck(records: readonly RecordId[], { delivery, fence }: RecordLease): Promise<void> {
+    const { partition, offset } = records.at(-1)!
+    const positions = [{ partition, fence, nextOffset: offset + 1 }]
+    // This failure counts even while the subscription ends, because its end would promise that the acks are stored.
+    await this.ack(delivery === undefined ? { positions } : { delivery, done: records }).catch(
+      (error: unknown) => this.link.fail(error),
+    )
+    this.#unackedCount -= records.length
+    this.wake()
   }
 }
 

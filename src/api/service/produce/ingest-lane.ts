@@ -1,86 +1,104 @@
-import { isTransient, SynodError } from '../../../base/errors.ts'
+import { hasCode, isTransient, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { StoredRecord } from '../../../services/log/port/record.ts'
+import { sleep } from '../../../base/time/clock.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
-import { sleep, type Timers } from '../../../base/time/clock.ts'
-import { append, receiptJson, type StoredAt, type AppendOptions } from './plan.ts'
-import { BATCH_RECORDS_MAX } from '../../http/records/batch-body.ts'
-import { logOf, type RequestContext } from '../../http/server/context.ts'
-import type { Entry } from './ingest.ts'
+import type { RecordDraft, StoredRecord } from '../../../services/log/port/record.ts'
+import type { Caller } from '../caller.ts'
+import type { AppendOptions, PlanPart } from './plan.ts'
+import { BATCH_RECORDS_MAX } from './record-limits.ts'
 import { isSameRecord, StoredLines } from './stored-lines.ts'
+import { appendParts, receiptOf, type RecordReceipt } from './write.ts'
 
 const PAUSE_MS = 200
 
-export interface LaneParts {
-  readonly context: RequestContext
-  readonly timers: Timers
-  readonly appendOptions: AppendOptions
-  /** The request has an Idempotency-Key, so duplicate lines are compared with the stored records. */
+/** A record of an ingest. */
+export interface IngestLine {
+  readonly number: number
+  /** Its size in the request. */
+  readonly byteCount: number
+  readonly draft: RecordDraft
+  receipt?: RecordReceipt | undefined
+  /** Set if the append failed or its outcome is unknown. */
+  error?: unknown
+}
+
+/** The ingest of a lane. */
+export interface LaneOwner {
+  readonly caller: Caller
+  /** The ingest has an idempotency key, so duplicate lines are compared with the stored records. */
   readonly isKeyed: boolean
-  /** The current topic. It may have been closed or have grown since the request began. */
-  readonly topic: () => Topic
-  readonly isStopped: () => boolean
-  /** Called when a group has been stored or has failed. */
-  readonly settled: (error: unknown) => void
+  /** It may have been closed or have grown since the ingest began. */
+  readonly topic: Topic
+  readonly stopError: unknown
+  /** A group of lines has been stored, or has failed with this error. */
+  settled(error: unknown): void
 }
 
 /**
  * Appends the lines of an ingest that go to one partition. Only one group of lines is in flight at a time, which
  * preserves their order across retries. Lines that arrive meanwhile form the next group, so no timer delays a record.
  */
-export class Lane {
+export class IngestLane {
+  readonly #owner: LaneOwner
   readonly #partition: number
-  readonly #parts: LaneParts
-  readonly #waiting: Entry[] = []
-  /** Records of this request that the partition has stored. */
+  readonly #options: AppendOptions
+  readonly #waiting: IngestLine[] = []
+  /** Records of this ingest that the partition has stored. */
   #storedCount = 0
   /** The value of `#storedCount` when the log last evicted the producer and its sequence restarted at 0. */
   #unnumberedCount = 0
   #storedLines: StoredLines | undefined
   #isSending = false
 
-  constructor(partition: number, parts: LaneParts) {
+  constructor(owner: LaneOwner, partition: number, options: AppendOptions) {
+    this.#owner = owner
     this.#partition = partition
-    this.#parts = parts
+    this.#options = options
   }
 
   get isIdle(): boolean {
-    return !this.#isSending && (this.#waiting.length === 0 || this.#parts.isStopped())
+    return !this.#isSending && (this.#waiting.length === 0 || this.#isStopped)
   }
 
-  add(entry: Entry): void {
-    this.#waiting.push(entry)
+  add(line: IngestLine): void {
+    this.#waiting.push(line)
   }
 
   /** Sends the waiting lines, unless a group is in flight. */
   pump(): void {
-    if (this.#isSending || this.#waiting.length === 0 || this.#parts.isStopped()) return
+    if (this.#isSending || this.#waiting.length === 0 || this.#isStopped) return
     this.#isSending = true
     const group = this.#waiting.splice(0, BATCH_RECORDS_MAX)
     void this.#store(group).then(
       () => this.#settle(undefined),
       (error: unknown) => {
-        for (const entry of group) if (entry.receipt === undefined) entry.error = error
+        for (const line of group) if (line.receipt === undefined) line.error = error
         this.#settle(error)
       },
     )
   }
 
+  get #isStopped(): boolean {
+    return this.#owner.stopError !== undefined
+  }
+
   #settle(error: unknown): void {
     this.#isSending = false
-    this.#parts.settled(error)
+    this.#owner.settled(error)
     this.pump()
   }
 
-  async #store(group: readonly Entry[]): Promise<void> {
+  async #store(group: readonly IngestLine[]): Promise<void> {
     let rest = group
     while (rest.length > 0) {
-      const topic = this.#parts.topic()
+      const { topic } = this.#owner
       try {
-        const receipt = await this.#append(topic, rest)
-        if (receipt.baseOffset !== undefined) return this.#acknowledge(topic, rest, receipt)
-        return await this.#acknowledgeDuplicates(topic, rest)
+        const part = { partition: this.#partition, drafts: rest.map(({ draft }) => draft), positions: [] }
+        const receipt = await this.#append(topic, part)
+        if (receipt.baseOffset === undefined) return await this.#acknowledgeDuplicates(topic, rest)
+        for (const [index, line] of rest.entries()) this.#acknowledge(line, receiptOf(part, receipt, index))
+        return
       } catch (error) {
         if (this.#isForgotten(error)) {
           this.#unnumberedCount = this.#storedCount
@@ -95,15 +113,18 @@ export class Lane {
   }
 
   /** Retries for up to `produceTimeoutMs`. An unknown outcome is retried only if the log deduplicates the append. */
-  async #append(topic: Topic, entries: readonly Entry[]): Promise<AppendReceipt> {
-    const { context, timers, appendOptions } = this.#parts
-    const isIdempotent = appendOptions.idempotency !== undefined
-    const endMs = timers.nowMs() + context.options.produceTimeoutMs
-    const part = { partition: this.#partition, drafts: entries.map(({ draft }) => draft) }
+  async #append(topic: Topic, part: PlanPart): Promise<AppendReceipt> {
+    const { caller } = this.#owner
+    const { timers, produceTimeoutMs } = caller.options
+    const endMs = timers.nowMs() + produceTimeoutMs
     let unknownOutcome: SynodError | undefined
     for (;;) {
       try {
-        return await append(context, topic, this.#nextAppendOptions(), part)
+        const outcome = (
+          await appendParts(caller, { topic, options: this.#nextOptions(), parts: [part] })
+        )[0]!
+        if (outcome.receipt === undefined) throw outcome.error
+        return outcome.receipt
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
         const isUnknown = error.code === 'outcome-unknown'
@@ -112,17 +133,17 @@ export class Lane {
         // Otherwise, restarting the sequence could store the lines twice.
         if (error.code === 'sequence-gap')
           throw (this.#isForgotten(error) ? unknownOutcome : undefined) ?? error
-        const mayRetry = isUnknown ? isIdempotent : isTransient(error, 'append')
+        const mayRetry = isUnknown ? this.#options.idempotency !== undefined : isTransient(error, 'append')
         // If an earlier attempt may have succeeded, report 'outcome-unknown' instead of the last rejection.
-        if (!mayRetry || timers.nowMs() >= endMs || this.#parts.isStopped()) throw unknownOutcome ?? error
+        if (!mayRetry || timers.nowMs() >= endMs || this.#isStopped) throw unknownOutcome ?? error
         await sleep(timers, error.retryAfterMs ?? PAUSE_MS)
       }
     }
   }
 
   /** Producer-Seq and Expected-Offset advance with each group. */
-  #nextAppendOptions(): AppendOptions {
-    const { idempotency, expectedOffset, acks } = this.#parts.appendOptions
+  #nextOptions(): AppendOptions {
+    const { idempotency, expectedOffset, acks } = this.#options
     return {
       acks,
       idempotency:
@@ -138,10 +159,9 @@ export class Lane {
    * recognise a whole group as a duplicate. It reports the next expected sequence number; all below that are stored.
    */
   #knownCount(error: unknown, count: number): number {
-    const { idempotency } = this.#nextAppendOptions()
-    if (idempotency?.kind !== 'producer' || !(error instanceof SynodError)) return 0
-    const expectedSeq = error.code === 'sequence-gap' ? error.facts['expectedSeq'] : undefined
-    if (typeof expectedSeq !== 'number') return 0
+    const { idempotency } = this.#nextOptions()
+    const expectedSeq = hasCode(error, 'sequence-gap') ? error.facts['expectedSeq'] : undefined
+    if (idempotency?.kind !== 'producer' || typeof expectedSeq !== 'number') return 0
     return Math.min(count, Math.max(0, expectedSeq - idempotency.seq))
   }
 
@@ -149,47 +169,48 @@ export class Lane {
    * Whether the log evicted a key's producer, so that its sequence must restart. Explicit producers do that themselves.
    */
   #isForgotten(error: unknown): boolean {
-    if (!this.#parts.isKeyed || !(error instanceof SynodError) || error.code !== 'sequence-gap') return false
+    if (!this.#owner.isKeyed || !hasCode(error, 'sequence-gap')) return false
     return error.facts['expectedSeq'] === 0 && this.#storedCount > this.#unnumberedCount
   }
 
-  /** Acknowledges duplicate lines for which the log returned no offsets. */
-  async #acknowledgeDuplicates(topic: Topic, entries: readonly Entry[]): Promise<void> {
-    if (!this.#parts.isKeyed) return this.#acknowledge(topic, entries, forgotten(entries.length))
-    for (const entry of entries) {
-      const record = await this.#find(topic).catch((error: unknown) => {
-        throw offsetUnreadable(entry.line, error)
+  /** Acknowledges duplicate lines for which the log returned no offsets. Without an offset, their time is an upper bound. */
+  async #acknowledgeDuplicates(topic: Topic, lines: readonly IngestLine[]): Promise<void> {
+    for (const line of lines) {
+      const record = this.#owner.isKeyed ? await this.#find(topic, line) : undefined
+      if (record !== undefined && !isSameRecord(line.draft, record)) throw lineDiffers(line.number)
+      const timestampMs = line.draft.timestampMs ?? record?.timestampMs ?? Date.now()
+      this.#acknowledge(line, {
+        partition: this.#partition,
+        offset: record?.offset,
+        timestampMs,
+        duplicate: true,
       })
-      if (record !== undefined && !isSameRecord(entry.draft, record)) throw lineDiffers(entry.line)
-      this.#acknowledge(topic, [entry], record === undefined ? forgotten(1) : storedAs(record))
     }
   }
 
   /** The stored record for the next line, or undefined if it has been trimmed. */
-  #find(topic: Topic): Promise<StoredRecord | undefined> {
-    const { idempotency } = this.#nextAppendOptions()
+  #find(topic: Topic, { number }: IngestLine): Promise<StoredRecord | undefined> {
+    const { idempotency } = this.#nextOptions()
     invariant(idempotency?.kind === 'producer', 'Lines of a key are numbered.')
-    const { context, timers } = this.#parts
+    const { log, options } = this.#owner.caller
     this.#storedLines ??= new StoredLines({
-      log: logOf(context),
-      timers,
-      retryForMs: context.options.produceTimeoutMs,
+      log,
+      timers: options.timers,
+      retryForMs: options.produceTimeoutMs,
       topic,
       partition: this.#partition,
       producerId: idempotency.id,
     })
-    return this.#storedLines.find(idempotency.seq)
+    return this.#storedLines.find(idempotency.seq).catch((cause: unknown) => {
+      const detail = `Line ${number} was stored by an earlier attempt, but its offset cannot be read now.`
+      throw new SynodError('outcome-unknown', detail, { cause })
+    })
   }
 
-  #acknowledge(topic: Topic, entries: readonly Entry[], receipt: StoredAt): void {
-    for (const [index, entry] of entries.entries())
-      entry.receipt = receiptJson(topic, this.#partition, { receipt, index, draft: entry.draft })
-    this.#storedCount += entries.length
+  #acknowledge(line: IngestLine, receipt: RecordReceipt): void {
+    line.receipt = receipt
+    this.#storedCount++
   }
-}
-
-function storedAs({ offset, timestampMs }: StoredRecord): StoredAt {
-  return { baseOffset: offset, recordCount: 1, appendedAtMs: timestampMs, duplicate: true }
 }
 
 function lineDiffers(line: number): SynodError {
@@ -198,18 +219,4 @@ function lineDiffers(line: number): SynodError {
     `Line ${line} differs from the line that was first sent with this Idempotency-Key.`,
     { facts: { line } },
   )
-}
-
-/** The line is a duplicate, but its stored record cannot be read now. */
-function offsetUnreadable(line: number, cause: unknown): SynodError {
-  return new SynodError(
-    'outcome-unknown',
-    `Line ${line} was stored by an earlier attempt, but its offset cannot be read now.`,
-    { cause },
-  )
-}
-
-/** The receipt of a duplicate whose offset is no longer known. Its time is an upper bound. */
-function forgotten(recordCount: number): StoredAt {
-  return { baseOffset: undefined, recordCount, appendedAtMs: Date.now(), duplicate: true }
 }

@@ -1,123 +1,184 @@
-import { ERRORS } from '../../../base/error-codes.ts'
+import { createHash } from 'node:crypto'
+
 import { SynodError } from '../../../base/errors.ts'
-import { invariant } from '../../../base/invariant.ts'
-import type { RecordDraft } from '../../../services/log/port/record.ts'
-import { toProblem, type Problem } from '../../http/problem.ts'
-import type { RequestContext } from '../../http/server/context.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Idempotency } from '../../../services/log/port/record.ts'
+import type { Caller, Interrupt } from '../caller.ts'
+import { draining } from '../service.ts'
+import { findOrCreateTopic } from '../topics.ts'
+import { IngestLane, type IngestLine, type LaneOwner } from './ingest-lane.ts'
+import {
+  allowsGaps,
+  checkRecord,
+  onePartitionOption,
+  pinnedPartition,
+  type AppendOptions,
+  type PlacedDraft,
+} from './plan.ts'
 
-/** A line whose receipt has not been sent yet. */
-export interface Entry {
-  /** The number of its line. */
-  readonly line: number
-  readonly byteCount: number
-  readonly draft: RecordDraft
-  /** The receipt, once it is stored. */
-  receipt?: string | undefined
-  /** Set if the append failed or its outcome is unknown. */
-  error?: unknown
-}
+/** An ingest takes no further line while this many have no receipt. */
+export const INGEST_RECORDS_MAX = 10_000
 
-/** Releases receipts in line order, although partitions complete in any order. */
-export class Receipts {
-  #entries: Entry[] = []
-  #head = 0
-  #byteCount = 0
-  #takenCount = 0
-
-  /** Lines that wait for their own receipt or for an earlier one. */
-  get count(): number {
-    return this.#entries.length - this.#head
-  }
-
-  /** The size of the waiting lines. */
-  get byteCount(): number {
-    return this.#byteCount
-  }
-
-  /** The number of receipts that `takeDue` has returned. */
-  get takenCount(): number {
-    return this.#takenCount
-  }
-
-  add(entry: Entry): void {
-    this.#entries.push(entry)
-    this.#byteCount += entry.byteCount
-  }
-
-  /** Removes the receipts that can be sent. Returns them as NDJSON, with the size of their source lines. */
-  takeDue(): { readonly text: string; readonly byteCount: number } {
-    let text = ''
-    let byteCount = 0
-    for (;;) {
-      const entry = this.#entries[this.#head]
-      if (entry?.receipt === undefined) break
-      text += `${entry.receipt}\n`
-      byteCount += entry.byteCount
-      this.#head++
-      this.#takenCount++
-    }
-    this.#byteCount -= byteCount
-    invariant(this.#byteCount >= 0, 'The byte count is never negative.')
-    // Compact only when half of the array is consumed, which amortises the copy.
-    if (this.#head * 2 >= this.#entries.length) {
-      this.#entries = this.#entries.slice(this.#head)
-      this.#head = 0
-    }
-    return { text, byteCount }
-  }
-
-  /** The remaining lines. The first has no receipt. */
-  left(): readonly Entry[] {
-    return this.#entries.slice(this.#head)
-  }
-}
-
-/** How an ingest ended. */
-export interface Ending {
-  /** Undefined if the body ended normally. */
-  readonly error: unknown
-  /** Whether the log deduplicates retried lines. */
-  readonly isIdempotent: boolean
+/** Finds the topic of an ingest. Errors: 'invalid-parameter', and those of `Caller.authorize` and `findOrCreateTopic`. */
+export function findIngestTopic(caller: Caller, topicName: string, options: AppendOptions): Promise<Topic> {
+  caller.authorize({ rule: 'produce', topic: topicName })
+  if (allowsGaps(options))
+    throw new SynodError(
+      'invalid-parameter',
+      'An ingest numbers each line, so it cannot use Producer-Gaps.',
+      { hint: 'Send the records to …/batches.' },
+    )
+  if (options.idempotency?.kind === 'key' && options.expectedOffset !== undefined)
+    throw new SynodError('invalid-parameter', 'The ingest has an Idempotency-Key and an Expected-Offset.', {
+      hint: 'Expected-Offset applies to one partition: send it with Producer-Id, or without either.',
+    })
+  return findOrCreateTopic(caller, topicName)
 }
 
 /**
- * Why an ingest failed, or undefined if every line has its receipt. The problem counts the receipts (`accepted`) and
- * names the first line without one. If later lines are stored, or may be, it is 'partial-append' and lists the result
- * of each.
+ * Stores an endless sequence of records, called lines, and releases their receipts in the same order, although partitions
+ * complete in any order. Its window bounds it instead of write admission. Always call `end`.
  */
-export function ingestProblem(
-  context: RequestContext,
-  receipts: Receipts,
-  ending: Ending,
-): Problem | undefined {
-  const accepted = receipts.takenCount
-  const left = receipts.left()
-  const [first] = left
-  if (ending.error === undefined && first === undefined) return undefined
-  const problemOf = (error: unknown) => toProblem(error, context.requestId, context.path, ending.isIdempotent)
-  const line = first === undefined ? {} : { line: first.line }
-  const lastTouched = left.findLastIndex((entry, index) => index > 0 && mayBeStored(entry))
-  if (first === undefined || lastTouched === -1)
-    return { ...problemOf(first?.error ?? ending.error), ...line, accepted }
-  const results = left
-    .slice(0, lastTouched + 1)
-    .map((entry): unknown =>
-      entry.receipt === undefined
-        ? { problem: problemOf(entry.error ?? ending.error) }
-        : JSON.parse(entry.receipt),
-    )
-  const partial = new SynodError(
-    'partial-append',
-    `Line ${first.line} was not stored, but later lines may have been.`,
-    {
-      hint: '`results` begins with this line. Resend the lines that have a problem there, and all lines after the last result.',
-      facts: { results },
-    },
-  )
-  return { ...problemOf(partial), ...line, accepted }
+export class Ingest implements LaneOwner {
+  readonly caller: Caller
+  readonly isKeyed: boolean
+  readonly #options: AppendOptions
+  readonly #firstTopic: Topic
+  readonly #onChange: () => void
+  readonly #lanes = new Map<number, IngestLane>()
+  readonly #interrupt: Interrupt
+  readonly #unwatchTopic: () => void
+  #topic: Topic
+  /** The partition for all lines that may go anywhere. */
+  #free: number | undefined
+  /** From `#head` on, the lines that wait for their own receipt or for an earlier one. */
+  #lines: IngestLine[] = []
+  #head = 0
+  #waitingBytes = 0
+  #acceptedCount = 0
+  #stopError: unknown
+
+  /**
+   * `onChange` is called when lines have been stored or have failed, and when the ingest stops.
+   * Errors: 'draining', and those of `Caller.authorizeAgain`.
+   */
+  constructor(caller: Caller, topic: Topic, options: AppendOptions, onChange: () => void) {
+    if (caller.service.closing.aborted) throw draining()
+    this.caller = caller
+    this.isKeyed = options.idempotency?.kind === 'key'
+    this.#options = options
+    this.#topic = this.#firstTopic = topic
+    this.#onChange = onChange
+    const { signal } = (this.#interrupt = caller.interrupt({ rule: 'produce', topic: topic.name }))
+    signal.addEventListener('abort', () => this.settled(signal.reason))
+    // If the topic is deleted or recreated, the log rejects the append.
+    this.#unwatchTopic = caller.ports.topics.watch(topic.name, (changed) => {
+      if (changed.id === topic.id) this.#topic = changed
+    })
+  }
+
+  get topic(): Topic {
+    return this.#topic
+  }
+
+  /** Why appending has stopped: the first failed line, a lost right, or a shutdown. */
+  get stopError(): unknown {
+    return this.#stopError
+  }
+
+  /** Add no further lines while this is true. */
+  get isFull(): boolean {
+    const count = this.#lines.length - this.#head
+    return count >= INGEST_RECORDS_MAX || this.#waitingBytes >= this.caller.options.ingestWindowBytesMax
+  }
+
+  /** No line is being stored, or ever will be unless more are added. */
+  get isIdle(): boolean {
+    return [...this.#lanes.values()].every((lane) => lane.isIdle)
+  }
+
+  /** The number of lines that `takeStored` has returned. */
+  get acceptedCount(): number {
+    return this.#acceptedCount
+  }
+
+  /** The lines that `takeStored` has not returned. */
+  get remaining(): readonly IngestLine[] {
+    return this.#lines.slice(this.#head)
+  }
+
+  /** Queues a line until `flush`. Errors: those of `planAppend`. */
+  add(placed: PlacedDraft, { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>): void {
+    const { draft } = placed
+    checkRecord(this.caller, this.#topic, draft)
+    // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
+    const topic = placed.partition === undefined && draft.key === undefined ? this.#firstTopic : this.#topic
+    const partition =
+      pinnedPartition(placed, topic, this.#options) ??
+      (this.#free ??= this.caller.service.sticky.next(this.#topic))
+    const line = { number, byteCount, draft }
+    ;(this.#lanes.get(partition) ?? this.#openLane(partition)).add(line)
+    this.#lines.push(line)
+    this.#waitingBytes += byteCount
+  }
+
+  flush(): void {
+    for (const lane of this.#lanes.values()) lane.pump()
+  }
+
+  /** Removes the lines that are stored and follow no line without a receipt. */
+  takeStored(): readonly IngestLine[] {
+    const first = this.#head
+    while (this.#lines[this.#head]?.receipt !== undefined)
+      this.#waitingBytes -= this.#lines[this.#head++]!.byteCount
+    const stored = this.#lines.slice(first, this.#head)
+    this.#acceptedCount += stored.length
+    // Compact only when half of the array is consumed, which amortises the copy.
+    if (this.#head * 2 >= this.#lines.length) {
+      this.#lines = this.#lines.slice(this.#head)
+      this.#head = 0
+    }
+    return stored
+  }
+
+  /** Starts no further append. Those in flight still finish. */
+  stop(error: unknown): void {
+    this.#stopError ??= error
+  }
+
+  settled(error: unknown): void {
+    this.stop(error)
+    this.#onChange()
+  }
+
+  end(): void {
+    this.#interrupt.release()
+    this.#unwatchTopic()
+  }
+
+  #openLane(partition: number): IngestLane {
+    const options = this.#options
+    const [first] = this.#lanes.keys()
+    const option = onePartitionOption(options)
+    if (first !== undefined && option !== undefined)
+      throw new SynodError(
+        'invalid-parameter',
+        `${option} applies to one partition, but earlier lines go to ${first}, this one to ${partition}.`,
+        { hint: 'Send one request per partition, and set `partition` in each line.' },
+      )
+    const { idempotency } = options
+    const numbered = idempotency?.kind === 'key' ? producerOfKey(idempotency.key) : idempotency
+    const lane = new IngestLane(this, partition, { ...options, idempotency: numbered })
+    this.#lanes.set(partition, lane)
+    return lane
+  }
 }
 
-function mayBeStored({ receipt, error }: Entry): boolean {
-  if (receipt !== undefined) return true
-  return error instanceof SynodError && ERRORS[error.code].sideEffects === 'possible'
+/**
+ * An ingest may never end, so it has no fingerprint. Instead its key becomes a producer id, and the lines of each
+ * partition get sequence numbers. Clients cannot choose the same id, because it contains a space.
+ */
+function producerOfKey(key: string): Idempotency {
+  const id = `ingest ${createHash('sha256').update(key).digest('base64url')}`
+  return { kind: 'producer', id, epoch: 0, seq: 0 }
 }

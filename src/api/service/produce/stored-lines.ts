@@ -1,14 +1,13 @@
-import { SynodError } from '../../../base/errors.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Freshness, Log, ReadResult } from '../../../services/log/port/log.ts'
 import type {
   CommittedBatch,
   RecordDraft,
   StoredRecord,
   TextOrBytes,
 } from '../../../services/log/port/record.ts'
-import type { Topic } from '../../../base/topic.ts'
-import type { Freshness, Log, ReadResult } from '../../../services/log/port/log.ts'
-import { retryFor } from '../log-reads.ts'
-import type { Timers } from '../../../base/time/clock.ts'
+import { offsetAfterTrim, retryFor } from '../log-reads.ts'
 
 /** Records scanned in each backward step. */
 const STEP_RECORDS = 10_000
@@ -128,9 +127,7 @@ export class StoredLines {
     try {
       return (await read(fromOffset)).batches
     } catch (error) {
-      const logStart = error instanceof SynodError ? error.facts['logStart'] : undefined
-      if (typeof logStart !== 'number' || logStart <= fromOffset) throw error
-      return (await read(logStart)).batches
+      return (await read(offsetAfterTrim(error, fromOffset))).batches
     }
   }
 

@@ -1,13 +1,10 @@
 import { invariant } from '../../../base/invariant.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 
-/** Additional records that a subscriber accepts, and the bytes of their keys and values. */
-export interface CreditGrant {
-  readonly records: number
-  readonly bytes: number
-}
-
-/** The remaining credit. `bytes` is negative after an oversized record, and later grants repay that first. */
+/**
+ * The records that a subscriber accepts, and the bytes of their keys and values. The remaining `bytes` are negative after an
+ * oversized record, and later grants repay that first.
+ */
 export interface Credit {
   readonly records: number
   readonly bytes: number
@@ -19,7 +16,7 @@ export const CREDIT_MAX = Number.MAX_SAFE_INTEGER
 export const NO_CREDIT: Credit = { records: 0, bytes: 0 }
 
 /** Adds a grant, saturating at CREDIT_MAX. */
-export function granted(credit: Credit, grant: CreditGrant): Credit {
+export function granted(credit: Credit, grant: Credit): Credit {
   invariant(isCount(grant.records) && isCount(grant.bytes), 'A grant consists of non-negative integers.')
   return {
     records: Math.min(credit.records + grant.records, CREDIT_MAX),

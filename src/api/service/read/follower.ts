@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import type { Claim } from '../../../base/pools/pool.ts'
-import type { ConnectionAccount } from '../shared/connection-account.ts'
+import type { ConnectionAccount } from '../resources/connection-account.ts'
 import type { Log, ReadResult } from '../../../services/log/port/log.ts'
 import type { Topics } from '../../../services/metadata/port/topics.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
@@ -29,10 +29,10 @@ export interface FollowOptions {
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
   /** Limits the next chunk, even inside a batch, so that the partitions take shorter turns. */
-  readonly turnRecords?: () => number
+  readonly turnRecords?: (() => number) | undefined
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
-  readonly retryForMs?: number
+  readonly retryForMs?: number | undefined
   /** Reports new partitions. If undefined, only the initial partitions are read. */
   readonly topics: Pick<Topics, 'watch'> | undefined
 }

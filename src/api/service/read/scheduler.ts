@@ -1,5 +1,5 @@
 import { FairScheduler } from '../../../base/pools/fair-scheduler.ts'
-import type { ConnectionAccount } from '../shared/connection-account.ts'
+import type { ConnectionAccount } from '../resources/connection-account.ts'
 
 /** Bytes for all readers per event loop iteration. This is about a millisecond of work, so produces barely wait. */
 const ITERATION_BYTES_MAX = 128 * 1024
@@ -12,31 +12,17 @@ export const PARTITION_BYTES = 4 * 1024
  */
 export const READER_SCHEDULER = new FairScheduler(ITERATION_BYTES_MAX)
 
-/** Encodes `byteCount` bytes of records when the scheduler allows it, and reserves their memory until then. Errors: 'overloaded'. */
-export async function encodeFairly<Encoded>(
-  account: ConnectionAccount,
-  byteCount: number,
-  encode: () => Encoded,
-): Promise<Encoded> {
+/**
+ * Call it before encoding `byteCount` bytes of records, and wait for the promise if there is one. The records are charged to the
+ * caller while they wait. Errors: 'overloaded'.
+ */
+export function encodingTurn(account: ConnectionAccount, byteCount: number): Promise<void> | undefined {
+  const turn = READER_SCHEDULER.enter(byteCount, account.turn)
+  if (turn === undefined) return undefined
   const claim = account.take('responses', byteCount)
-  try {
-    await READER_SCHEDULER.enter(byteCount, account.turn)
-    if (claim.amount < byteCount) throw claim.pool.overloaded()
-    return encode()
-  } finally {
+  return turn.then(() => {
+    const isEvicted = claim.amount < byteCount
     claim.release()
-  }
-}
-
-/** Runs a fetch from a group, and charges its records while it reads further ones. */
-export async function whileReserving<Result>(
-  account: ConnectionAccount,
-  fetch: (reserve: (byteCount: number) => boolean) => Promise<Result>,
-): Promise<Result> {
-  const claim = account.claim('responses')
-  try {
-    return await fetch((byteCount) => !account.isEnded && claim.take(byteCount))
-  } finally {
-    claim.release()
-  }
+    if (isEvicted) throw claim.pool.overloaded()
+  })
 }

@@ -2,7 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { StartPosition } from '../../../services/log/port/log.ts'
-import { decodeCursor, invalidCursor } from './cursor.ts'
+import { decodeCursor, invalidCursor, type Cursor } from './cursor.ts'
 
 /** Where reading starts, for each partition that is read. */
 export type StartPlan = ReadonlyMap<number, StartPosition>
@@ -20,7 +20,7 @@ const FORMS_HINT =
   'the others from the earliest), earliest, latest, -10 (the last 10 of each partition), ' +
   'time:2026-01-31T12:00:00Z (the first appended at or after), cursor:… (where another read ended). Try ?from=earliest.'
 
-export const CURSOR_PREFIX = 'cursor:'
+const CURSOR_PREFIX = 'cursor:'
 const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
 const TIME = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))?([Zz]|[+ -]\d{2}:\d{2})$/
 
@@ -33,10 +33,25 @@ export function parseFrom(text: string | undefined, context: FromContext): Start
   const word = text ?? context.fallback
   if (word === 'earliest' || word === 'latest') return everywhere(context, { kind: word })
   if (word.startsWith('time:')) return everywhere(context, { kind: 'time', timeMs: parseTime(word) })
-  if (word.startsWith(CURSOR_PREFIX)) return cursorPositions(word.slice(CURSOR_PREFIX.length), context)
+  const cursor = cursorIn(word)
+  if (cursor !== undefined) return cursorPositions(cursor, context)
   if (word.startsWith('-')) return everywhere(context, { kind: 'last', count: parseCount(word) })
   if (word.includes('@')) return parsePositions(word, context)
   return parseSingleOffset(word, context)
+}
+
+/** The `from` that continues at a cursor. */
+export function fromCursor(cursor: string): string {
+  return `${CURSOR_PREFIX}${cursor}`
+}
+
+export function isCursor(from: string | undefined): from is string {
+  return from?.startsWith(CURSOR_PREFIX) === true
+}
+
+/** Undefined unless `from` is a cursor. Errors: 'invalid-cursor'. */
+export function cursorIn(from: string | undefined): Cursor | undefined {
+  return isCursor(from) ? decodeCursor(from.slice(CURSOR_PREFIX.length)) : undefined
 }
 
 function everywhere(context: FromContext, position: StartPosition): StartPlan {
@@ -79,8 +94,7 @@ function parsePositions(word: string, context: FromContext): StartPlan {
  * A cursor of the whole topic lacks only partitions that were added later, so these start at 0. For any other cursor, a
  * missing partition is an error: no position would be safe.
  */
-function cursorPositions(text: string, { topic, partitions }: FromContext): StartPlan {
-  const cursor = decodeCursor(text)
+function cursorPositions(cursor: Cursor, { topic, partitions }: FromContext): StartPlan {
   if (cursor.topicId !== topic.id)
     throw new SynodError(
       'topic-deleted',

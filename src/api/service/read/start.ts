@@ -1,103 +1,176 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { Freshness, Log, StartPosition } from '../../../services/log/port/log.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Timers } from '../../../base/time/clock.ts'
-import { logOf, type LookupContext } from '../../http/server/context.ts'
+import type { Freshness, Log, StartPosition } from '../../../services/log/port/log.ts'
+import type { Caller, Need } from '../caller.ts'
+import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
+import { findPartition, findTopic } from '../topics.ts'
+import type { Cursor } from './cursor.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { retryFor } from '../log-reads.ts'
-import type { ReadTarget } from '../../http/follow/target.ts'
+import { cursorIn, isCursor, parseFrom, type StartPlan } from './start-position.ts'
 
 /** As long as a write waits for a leader. After that, the client gets an error and can try another broker. */
 const RETRY_FOR_MS = 1_500
 /** Limits concurrent lookups, because a topic can have a thousand partitions. */
 const CONCURRENT_LOOKUPS_MAX = 32
 
+/** The consistency that a request requires in each partition. */
+export type FreshnessOf = (partition: number) => Freshness | undefined
+
+export interface TargetRequest {
+  readonly topicName: string
+  /** Default: all partitions. */
+  readonly partitions: readonly number[] | undefined
+  /** See `parseFrom`. */
+  readonly from: string | undefined
+  readonly fallback: 'earliest' | 'latest'
+}
+
+/** The source of a page or a subscription. */
+export interface ReadTarget {
+  readonly topic: Topic
+  readonly plan: StartPlan
+  /** True if the request named no partition. Partitions that are added later are then read too. */
+  readonly isWholeTopic: boolean
+  /** The cursor that the plan comes from, if any. */
+  readonly cursor: Cursor | undefined
+}
+
+/** Why a reader does not continue where it stopped. `lost` counts the records that it missed. */
+export type ReadReset =
+  | { readonly reason: 'offset-trimmed'; readonly lost: number }
+  | { readonly reason: 'topic-deleted' | 'offset-out-of-range' }
+
+/** Where a subscription begins. */
+export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic'> {
+  /** The next offset of each partition. */
+  readonly positions: ReadonlyMap<number, number>
+  readonly reset?: ReadReset | undefined
+}
+
+export function readNeed(topicName: string): Need {
+  return { rule: 'read', topic: topicName }
+}
+
+/** Errors: 'partition-not-found', and those of `Caller.authorize`, `findTopic` and `parseFrom`. */
+export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
+  const { topicName, from, fallback } = request
+  caller.authorize(readNeed(topicName))
+  let topic = await findTopic(caller, topicName)
+  const cursor = cursorIn(from)
+  // A cursor from another broker may refer to a topic id or to partitions that this broker has not learned yet.
+  const isNewer =
+    cursor !== undefined &&
+    (cursor.topicId !== topic.id || Math.max(...cursor.positions.keys()) >= topic.partitions.length)
+  if (isNewer) topic = await findTopic(caller, topicName, { linearizable: true })
+  const named = request.partitions?.map((partition) => findPartition(topic, partition))
+  const plan = parseFrom(from, { topic, partitions: named ?? [...topic.partitions.keys()], fallback })
+  caller.meter.payPartitions(plan.size)
+  return { topic, plan, isWholeTopic: named === undefined, cursor }
+}
+
 /**
- * Resolves each start position to an offset. This happens before the response begins, so that 'latest' is fixed before
- * the client sees that it is subscribed, and an invalid start gets its own HTTP status.
- * Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind', 'overloaded'.
+ * Resolves each start position to an offset. Call it before the response begins, so that 'latest' is fixed before the client sees
+ * that it is subscribed. Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind',
+ * 'overloaded', and those of `Caller.authorize`.
  */
+export async function resolveStart(
+  caller: Caller,
+  target: ReadTarget,
+  freshnessOf?: FreshnessOf,
+): Promise<ReadStart> {
+  const { topic, isWholeTopic } = target
+  caller.authorize(readNeed(topic.name))
+  return { topic, isWholeTopic, positions: await resolvePlan(caller, target, freshnessOf) }
+}
+
+/** Like `resolveStart`, but a cursor continues after the records that were trimmed. A trimmed explicit offset is still an error. */
+export async function resumeStart(
+  caller: Caller,
+  target: ReadTarget,
+  freshnessOf?: FreshnessOf,
+): Promise<ReadStart> {
+  // Usually nothing is trimmed, so try all partitions together first.
+  try {
+    return await resolveStart(caller, target, freshnessOf)
+  } catch (error) {
+    if (target.cursor === undefined || trimmedTo(error) === undefined) throw error
+  }
+  const { topic, isWholeTopic, plan } = target
+  const positions = new Map<number, number>()
+  let lost = 0
+  for (const [partition, position] of plan) {
+    invariant(position.kind === 'offset', 'A cursor holds offsets.')
+    const offset = await resolvePlan(
+      caller,
+      { topic, plan: new Map([[partition, position]]) },
+      freshnessOf,
+    ).then(
+      () => position.offset,
+      (error: unknown) => offsetAfterTrim(error, position.offset),
+    )
+    positions.set(partition, offset)
+    lost += offset - position.offset
+  }
+  return {
+    topic,
+    isWholeTopic,
+    positions,
+    reset: lost === 0 ? undefined : { reason: 'offset-trimmed', lost },
+  }
+}
+
+/**
+ * For a client that cannot choose another cursor, such as an EventSource. If its cursor belongs to a different log, it starts again
+ * at the earliest record. Errors: those of `findTarget` and `resumeStart`.
+ */
+export async function resumeOrRestart(
+  caller: Caller,
+  request: TargetRequest,
+  freshnessOf: FreshnessOf,
+): Promise<ReadStart> {
+  try {
+    return await resumeStart(caller, await findTarget(caller, request), freshnessOf)
+  } catch (error) {
+    const reason = error instanceof SynodError && isCursor(request.from) ? error.code : undefined
+    if (reason !== 'topic-deleted' && reason !== 'offset-out-of-range') throw error
+    const start = await resumeOrRestart(caller, { ...request, from: 'earliest' }, freshnessOf)
+    return { ...start, reset: { reason } }
+  }
+}
+
+/** The offset of each position, for a caller that has been authorized. Errors: those of `resolveStart`. */
 export async function resolvePlan(
-  context: LookupContext,
+  { account, log, options }: Caller,
   { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
-  timers: Timers,
-  freshnessOf: (partition: number) => Freshness | undefined = () => undefined,
+  freshnessOf?: FreshnessOf,
 ): Promise<ReadonlyMap<number, number>> {
-  const { account } = context
   const places = account.take('readers', plan.size)
-  const log = logOf(context)
   const waiting = [...plan]
-  const starts = new Map<number, number>(waiting.map(([partition]) => [partition, 0]))
+  const offsets = new Map<number, number>(waiting.map(([partition]) => [partition, 0]))
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [partition, position] = next
       if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
       if (places.amount === 0) throw places.pool.overloaded()
-      const attempt = () => startOf(log, topic, [partition, position], freshnessOf(partition))
-      starts.set(partition, await retryFor(RETRY_FOR_MS, timers, attempt))
+      const attempt = () => offsetOf(log, topic, [partition, position], freshnessOf?.(partition))
+      offsets.set(partition, await retryFor(RETRY_FOR_MS, options.timers, attempt))
     }
   }
   await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker)).finally(
     () => places.release(),
   )
-  return starts
+  return offsets
 }
 
 /** Validates an explicit offset by reading it, which fails if it is trimmed or out of range. */
-async function startOf(
+async function offsetOf(
   log: Log,
   topic: Topic,
   [partition, position]: readonly [number, StartPosition],
   freshness: Freshness | undefined,
 ): Promise<number> {
   if (position.kind !== 'offset') return log.resolve(topic, partition, position, freshness)
-  await log.read({
-    topic,
-    partition,
-    fromOffset: position.offset,
-    recordsMax: 1,
-    bytesMax: 1,
-    waitMs: 0,
-    signal: undefined,
-    freshness,
-  })
+  await log.read({ topic, partition, fromOffset: position.offset, ...ONE_BATCH, freshness })
   return position.offset
-}
-
-/** Like `resolvePlan` for the offsets of a cursor, but skips trimmed records and counts them. */
-export async function resolveCursor(
-  context: LookupContext,
-  { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
-  timers: Timers,
-  freshnessOf?: (partition: number) => Freshness | undefined,
-): Promise<{ readonly starts: ReadonlyMap<number, number>; readonly lostCount: number }> {
-  const starts = new Map<number, number>()
-  let lostCount = 0
-  // Usually nothing is trimmed, so try all partitions together first.
-  try {
-    return { starts: await resolvePlan(context, { topic, plan }, timers, freshnessOf), lostCount }
-  } catch (error) {
-    if (trimmedTo(error) === undefined) throw error
-  }
-  for (const [partition, position] of plan) {
-    invariant(position.kind === 'offset', 'A cursor holds offsets.')
-    try {
-      await resolvePlan(context, { topic, plan: new Map([[partition, position]]) }, timers, freshnessOf)
-      starts.set(partition, position.offset)
-    } catch (error) {
-      const logStart = trimmedTo(error)
-      if (logStart === undefined || logStart <= position.offset) throw error
-      starts.set(partition, logStart)
-      lostCount += logStart - position.offset
-    }
-  }
-  return { starts, lostCount }
-}
-
-/** The log start that an 'offset-trimmed' error reports, or undefined for any other error. */
-export function trimmedTo(error: unknown): number | undefined {
-  if (!(error instanceof SynodError) || error.code !== 'offset-trimmed') return undefined
-  const logStart = error.facts['logStart']
-  return typeof logStart === 'number' ? logStart : undefined
 }

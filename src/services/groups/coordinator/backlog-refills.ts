@@ -1,6 +1,7 @@
 import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
-import { hasCode, ignoreExpected } from './errors.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { recordIndex } from '../../log/batches/offsets.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
@@ -8,7 +8,6 @@ import type { RecordHeader } from '../../log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { hasCode } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 
 /** Records that one group copies at a time. */

@@ -14,10 +14,6 @@ export function overloaded(detail: string): SynodError {
   return new SynodError('overloaded', detail, { retryAfterMs: 1_000 })
 }
 
-export function hasCode(error: unknown, code: SynodError['code']): error is SynodError {
-  return error instanceof SynodError && error.code === code
-}
-
 /** For `catch`, where the work is optional or is tried again later. Any other error is a bug, and stays fatal. */
 export function ignoreExpected(error: unknown): undefined {
   if (!(error instanceof SynodError)) throw error

@@ -1,9 +1,9 @@
-import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
+import { groupConfigDiffers, hasCode, SynodError } from '../../../base/errors.ts'
 import type { Settled } from '../port/groups.ts'
 import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { groupNotFound, hasCode, overloaded } from './errors.ts'
+import { groupNotFound, overloaded } from './errors.ts'
 import {
   RETRY,
   shifted,

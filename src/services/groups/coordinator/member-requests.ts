@@ -1,16 +1,15 @@
-import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
+import { groupConfigDiffers, hasCode, SynodError } from '../../../base/errors.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { MemberCommit } from '../port/groups.ts'
 import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
-import { hasCode } from './errors.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { MemberLeases } from './member-leases.ts'
 import {
   digestOf,
-  type MemberHeartbeat,
   type Joined,
   type MemberBeat,
+  type MemberHeartbeat,
   type MemberId,
   type MemberReply,
 } from './member-messages.ts'

@@ -28,7 +28,7 @@ export interface GroupRef {
 
 /**
  * The consumer groups of the cluster. Each call works at any broker and is safe to repeat. Besides the listed errors, each can
- * fail with 'group-not-found', 'topic-deleted', 'no-leader', 'no-quorum', 'overloaded' or 'outcome-unknown'.
+ * fail with 'group-not-found', 'topic-deleted', 'no-leader', 'no-quorum', 'overloaded' or 'outcome-unknown' (with `isSafeToRetry`).
  * 'group-not-found' has the fact `deleted` if the caller had already reached the group, and must not create it again.
  */
 export interface ConsumerGroups {

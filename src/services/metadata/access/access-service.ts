@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { Authenticator, type Caller } from '../../access/authenticator.ts'
+import { Authenticator, type PresentedCredentials } from '../../access/authenticator.ts'
 import type { TokenSpec } from '../../access/derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
 import { CredentialUse } from '../../access/credential-use.ts'
@@ -123,7 +123,7 @@ export class AccessService implements Access {
     return () => void this.#listeners.delete(listener)
   }
 
-  identify(caller: Caller): Principal | Promise<Principal> {
+  identify(caller: PresentedCredentials): Principal | Promise<Principal> {
     try {
       const found = this.#gate.pass()?.then(() => this.#identifyNow(caller)) ?? this.#identifyNow(caller)
       if (!(found instanceof Promise)) return this.use.accepted(found)
@@ -138,7 +138,7 @@ export class AccessService implements Access {
     }
   }
 
-  #identifyNow(caller: Caller): Principal | Promise<Principal> {
+  #identifyNow(caller: PresentedCredentials): Principal | Promise<Principal> {
     const ticket = caller.authorization === undefined ? caller.ticket : undefined
     if (ticket === undefined) return this.#authenticator.identify(caller)
     return this.#tickets.redeem(ticket).then((identity) => this.#authenticator.resolve(identity))

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Caller } from '../../access/authenticator.ts'
+import type { PresentedCredentials } from '../../access/authenticator.ts'
 import type { Identity, Principal } from '../../access/principal.ts'
 import { badTicket, locateTicket, TicketStore, type TicketContent } from '../../access/tickets.ts'
 import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
@@ -37,7 +37,7 @@ export class TicketService {
   }
 
   /** Errors: 'unauthenticated'. */
-  async redeem({ text, isFrom }: NonNullable<Caller['ticket']>): Promise<Identity> {
+  async redeem({ text, isFrom }: NonNullable<PresentedCredentials['ticket']>): Promise<Identity> {
     const { calls } = this.#options
     const { broker, digest } = locateTicket(text)
     const lost = (): never => {

@@ -78,11 +78,9 @@ test('pipelined fetches run one at a time, and records that arrive after a disco
 
 test('an unknown outcome is retryable without idempotency headers', async (t) => {
   const { api } = await open(t, {
-    fetch: () => Promise.reject(new SynodError('outcome-unknown', 'Timed out.')),
+    fetch: () => Promise.reject(new SynodError('outcome-unknown', 'Timed out.', { isSafeToRetry: true })),
   })
-  await api
-    .post(`${GROUP}/next`)
-    .expect(problem('outcome-unknown', { retryable: true, hint: /safe to repeat/ }))
+  await api.post(`${GROUP}/next`).expect(problem('outcome-unknown', { retryable: true }))
 })
 
 test('a group that was deleted during the wait is not created again', async (t) => {

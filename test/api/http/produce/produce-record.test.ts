@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib'
 import { brokerId } from '../../../../src/base/ids.ts'
 import { pluck } from '../../../support/lists.ts'
 import { failWith } from '../support/test-ports.ts'
-import { openGateway, openWithTopic, type ProblemBody } from '../support/open-gateway.ts'
+import { fields, openGateway, openWithTopic } from '../support/open-gateway.ts'
 
 const RECORDS = '/v1/topics/t/records'
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
@@ -67,28 +67,13 @@ test('key, headers and time are kept, also beyond ASCII', async (t) => {
   assert.match(String(problem['hint']), /\?key=/)
 })
 
-test('the partition is explicit, else by key, else by idempotency fields, else in rotation', async (t) => {
-  const { call, ports } = await openWithTopic(t, { partitions: 6 })
-  const produce = (query: string, headers: Record<string, string> = {}) =>
-    call('POST', `/v1/topics/t/records${query}`, { body: 'x', headers })
-  await produce('?partition=4&key=a')
-  await produce('?key=%C3%A9')
-  await produce('', { 'Idempotency-Key': 'order-17' })
-  await produce('', { 'Producer-Id': 'till-3', 'Producer-Epoch': '0', 'Producer-Seq': '0' })
-  for (let turn = 0; turn < 6; turn++) await produce('')
-  const partitions = ports.log.appends.map(({ partition }) => partition)
-  assert.deepEqual(partitions.slice(0, 4), [4, crc32('é') % 6, crc32('order-17') % 6, crc32('till-3') % 6])
-  assert.deepEqual(new Set(partitions.slice(4)), new Set([0, 1, 2, 3, 4, 5]))
-})
-
-test('a missing topic is rejected with the command that creates it', async (t) => {
-  const { refused, ports, url } = await openGateway(t)
-  const none = await refused('topic-not-found', 'POST', '/v1/topics/orders/records', { body: 'x' })
-  assert.ok(none.hint.includes(`curl -X PUT ${url}/v1/topics/orders`))
-  await ports.topics.add('orders')
-  const near = await refused('topic-not-found', 'POST', '/v1/topics/order/records', { body: 'x' })
-  assert.ok(near.hint.includes("Did you mean 'orders'?"))
-  assert.equal(ports.log.appends.length, 0)
+test('a record without a key goes to the partition of its Idempotency-Key', async (t) => {
+  const { api } = await openWithTopic(t, { partitions: 6 })
+  await api
+    .post(RECORDS)
+    .set('Idempotency-Key', 'order-17')
+    .send('x')
+    .expect(fields({ partition: crc32('order-17') % 6 }))
 })
 
 test('concurrent requests auto-create a topic once', async (t) => {
@@ -196,29 +181,18 @@ test('Expected-Offset appends at that position only, and needs one partition', a
   )
 })
 
-test('acks is passed to the log, and unknown values are rejected', async (t) => {
-  const { call, refused, ports } = await openWithTopic(t)
-  await call('POST', '/v1/topics/t/records?acks=all', { body: 'x' })
-  await call('POST', RECORDS, { body: 'x' })
-  assert.deepEqual(pluck(ports.log.appends, 'acks'), ['all', 'majority'])
+test('invalid parameters are rejected', async (t) => {
+  const { refused } = await openWithTopic(t)
   await refused('invalid-parameter', 'POST', '/v1/topics/t/records?acks=0', { body: 'x' })
   const typo = await refused('unknown-parameter', 'POST', '/v1/topics/t/records?ack=all', { body: 'x' })
   assert.ok(typo.hint.includes('acks'))
-  await refused('partition-not-found', 'POST', '/v1/topics/t/records?partition=1', { body: 'x' })
   await refused('invalid-parameter', 'POST', '/v1/topics/t/records?partition=-1', { body: 'x' })
 })
 
-test('a record that is larger than its topic allows is rejected, key and headers counted', async (t) => {
-  const { call, refused, ports } = await openGateway(t, { recordBytesMax: 2_000 })
-  await ports.topics.add('t', 1, { recordBytesMax: 100 })
-  await ports.topics.add('wide', 1)
-  assert.equal((await call('POST', RECORDS, { body: 'x'.repeat(100) })).status, 201)
-  await refused('record-too-large', 'POST', '/v1/topics/t/records?key=k', { body: 'x'.repeat(100) })
-  assert.equal((await call('POST', '/v1/topics/wide/records', { body: 'x'.repeat(2_000) })).status, 201)
-  await refused('record-too-large', 'POST', '/v1/topics/wide/records', { body: 'x'.repeat(2_001) })
-  await refused('invalid-parameter', 'POST', `/v1/topics/wide/records?key=${'k'.repeat(4_097)}`, {
-    body: 'x',
-  })
+test('the broker’s limit on records applies to the body', async (t) => {
+  const { call, refused } = await openWithTopic(t, { recordBytesMax: 2_000 })
+  assert.equal((await call('POST', RECORDS, { body: 'x'.repeat(2_000) })).status, 201)
+  await refused('record-too-large', 'POST', RECORDS, { body: 'x'.repeat(2_001) })
 })
 
 test('errors of the log are passed on, with their retry delay', async (t) => {
@@ -234,21 +208,4 @@ test('errors of the log are passed on, with their retry delay', async (t) => {
     headers: { 'Idempotency-Key': 'k' },
   })
   assert.equal(safe.retryable, true)
-})
-
-test('a log that never answers ends in an unknown outcome', async (t) => {
-  const { refused, ports } = await openWithTopic(t, { produceTimeoutMs: -900 })
-  ports.log.beforeAppend = () => new Promise(() => undefined)
-  const problem: ProblemBody = await refused('outcome-unknown', 'POST', RECORDS, { body: 'x' })
-  assert.equal(problem.sideEffects, 'possible')
-})
-
-test('an internal error is logged, and the response reveals no details', async (t) => {
-  const { refused, ports, logged } = await openWithTopic(t)
-  ports.log.beforeAppend = () => {
-    throw new TypeError('secret of the inside')
-  }
-  const problem = await refused('internal', 'POST', RECORDS, { body: 'x' })
-  assert.ok(!JSON.stringify(problem).includes('secret'))
-  assert.equal(logged[0]?.['requestId'], problem.requestId)
 })

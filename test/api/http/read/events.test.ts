@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
-import { handleEvents } from '../../../../src/api/http/read/events.ts'
 import { encodeCursor } from '../../../../src/api/service/read/cursor.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { startHttpServer } from '../../../support/http-server.ts'
 import { pluck } from '../../../support/lists.ts'
-import { contextOf } from '../support/context.ts'
-import { failWith, openPorts } from '../support/test-ports.ts'
+import { failWith } from '../support/test-ports.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
 import { openWithTopic } from '../support/open-gateway.ts'
 
@@ -73,13 +70,8 @@ test('a client that disconnects before the first record resumes at its start pos
 })
 
 test('a comment is sent after every 15 idle seconds', async (t) => {
-  const ports = await openPorts(t)
-  const topic = await ports.topics.add('t')
   const timers = new VirtualTimers()
-  const context = { ...contextOf(ports), path: EVENTS, params: ['t'] }
-  const { url } = await startHttpServer(t, (request, response) => {
-    void handleEvents(request, response, context, { timers, query: new Map() })
-  })
+  const { url, ports, topic } = await openWithTopic(t, { timers })
   const seen = await listen(t, `${url}${EVENTS}`)
   const beats = () => seen.text().split(': hb\n\n').length - 1
   await timers.advance(14_999)

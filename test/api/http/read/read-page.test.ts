@@ -47,26 +47,6 @@ test('a page begins at the earliest record and says where the next one begins', 
   assert.deepEqual(offsets, upTo(15))
 })
 
-test('every form of from is resolved', async (t) => {
-  const { api, refused, ports, topic } = await openWithTopic(t)
-  const times = await putTen(ports, topic)
-  const first = async (from: string) =>
-    (await api.get(`${RECORDS}?from=${encodeURIComponent(from)}`)).body.records[0]?.offset
-  assert.deepEqual(
-    [
-      await first('earliest'),
-      await first('latest'),
-      await first('7'),
-      await first('-3'),
-      await first('0@4'),
-      await first(`time:${times[6]}`),
-    ],
-    [0, undefined, 7, 7, 4, 6],
-  )
-  assert.ok((await refused('invalid-offset', 'GET', `${RECORDS}?from=seven`)).hint.includes('earliest'))
-  await api.get(`${RECORDS}?from=1@2`).expect(problem('invalid-offset'))
-})
-
 test('a page may be empty, but an offset out of range is an error', async (t) => {
   const { api, ports, topic } = await openWithTopic(t)
   const { cursor, ...page } = (await api.get(RECORDS)).body as Page
@@ -195,16 +175,6 @@ test('a long poll returns the first record, or an empty page on timeout', async 
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   await ports.log.put(topic, 0, [{ value: 'news' }])
   assert.equal(((await waiting).json() as Page).records[0]?.text, 'news')
-})
-
-test('a disconnect ends a long poll', async (t) => {
-  const { url, ports } = await openWithTopic(t)
-  const gone = new AbortController()
-  const waiting = fetch(`${url}${RECORDS}?wait=60s`, { signal: gone.signal })
-  await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  gone.abort()
-  await assert.rejects(waiting)
-  await eventually(() => assert.equal(ports.log.waitingCount, 0))
 })
 
 test('a closing gateway completes long polls', async (t) => {

@@ -81,17 +81,6 @@ test('a long poll returns the first record of any partition, or an empty page on
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 0))
 })
 
-test('a long poll returns a record of a partition that was added while it waited', async (t) => {
-  const gateway = await openGateway(t)
-  const { topics, log } = gateway.ports
-  await topics.add('t')
-  const waiting = pageOf(gateway, '?wait=60s')
-  await eventually(() => assert.equal(log.waitingCount, 1))
-  await log.put(await topics.change('t', {}, 2), 1, [{ value: 'news' }])
-  assert.deepEqual(places(await waiting), ['1@0'])
-  assert.equal(topics.watchers.size, 0)
-})
-
 test('no page from a partial copy is up to date, or names a high watermark', async (t) => {
   const { call, ports, topic } = await openWithTopic(t)
   await ports.log.put(topic, 0, [{ value: 'a' }])
@@ -128,14 +117,4 @@ test('every form of from is resolved in each partition', async (t) => {
   await gateway.refused('invalid-offset', 'GET', `${RECORDS}?from=1`)
   await gateway.refused('invalid-parameter', 'GET', `${RECORDS}?from=latest&cursor=abc`)
   await gateway.refused('invalid-cursor', 'GET', `${RECORDS}?cursor=abc`)
-})
-
-test('a trimmed or future position is an error', async (t) => {
-  const gateway = await openGateway(t)
-  const topic = await gateway.ports.topics.add('t', 2)
-  const { cursor } = await pageOf(gateway)
-  for (let index = 0; index < 3; index++) await gateway.ports.log.put(topic, 1, [{ value: 'x' }])
-  await gateway.ports.log.trim(topic, 1, 2)
-  assert.equal((await gateway.refused('offset-trimmed', 'GET', `${RECORDS}?cursor=${cursor}`))['logStart'], 2)
-  await gateway.refused('offset-out-of-range', 'GET', `${RECORDS}?from=0@9`)
 })

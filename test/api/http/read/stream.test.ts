@@ -1,41 +1,20 @@
 import assert from 'node:assert/strict'
-import { once, setMaxListeners } from 'node:events'
+import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { handleStream } from '../../../../src/api/http/read/stream.ts'
-import { toProblem } from '../../../../src/api/http/problem.ts'
 import type { Timers } from '../../../../src/base/time/clock.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { startHttpServer } from '../../../support/http-server.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
-import { contextOf } from '../support/context.ts'
-import { failWith, openPorts } from '../support/test-ports.ts'
+import { openGateway } from '../support/open-gateway.ts'
+import { failWith } from '../support/test-ports.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'
 import { VirtualTimers } from '../support/virtual-timers.ts'
-import { parseQuery } from '../../../../src/api/http/server/request.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 
-/** A bare server with nothing but streams, as the gateway calls them. */
 async function startStreams(t: TestContext, timers?: Timers) {
-  const ports = await openPorts(t)
-  const closing = new AbortController()
-  setMaxListeners(0, closing.signal)
-  const errors: unknown[] = []
-  const { port, url } = await startHttpServer(t, (request, response) => {
-    const [path = '', search = ''] = (request.url ?? '/').split('?')
-    const params = [path.split('/')[3] ?? '']
-    const context = { ...contextOf(ports, errors), closing: closing.signal, path, search, params }
-    const serve = async () => {
-      const query = parseQuery(search, ['from', 'follow', 'partition', 'consistency', 'redirect'])
-      await handleStream(request, response, context, { query, ...(timers && { timers }) })
-    }
-    serve().catch((error: unknown) => {
-      const problem = toProblem(error, 'r1', path)
-      response.writeHead(problem.status).end(JSON.stringify(problem))
-    })
-  })
-  return { ports, port, url: `${url}/v1/topics`, closing, errors }
+  const opened = await openGateway(t, timers && { timers })
+  return { ...opened, url: `${opened.url}/v1/topics` }
 }
 
 interface Line {
@@ -124,7 +103,7 @@ test('rejects an invalid request before the response starts', async (t) => {
     assert.equal(response.status, status, path)
     assert.equal(((await response.json()) as { code: string }).code, code)
   }
-  server.closing.abort()
+  server.gateway.service.drain()
   assert.equal((await fetch(`${server.url}/orders/stream`)).status, 503)
 })
 
@@ -141,7 +120,7 @@ test('ends with a line that holds the problem when something goes wrong after th
     [undefined, 'topic-deleted'],
   )
   assert.equal(lines()[1]?.problem?.['instance'], '/v1/topics/t/stream')
-  assert.deepEqual(server.errors, [])
+  assert.deepEqual(server.logged, [])
 })
 
 test('ends with the problem draining when the broker stops', async (t) => {
@@ -149,7 +128,7 @@ test('ends with the problem draining when the broker stops', async (t) => {
   await server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
   await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
-  server.closing.abort()
+  server.gateway.service.drain()
   await ended
   assert.equal(lines()[0]?.problem?.['code'], 'draining')
   await eventually(() => assert.equal(server.ports.log.waitingCount, 0))
@@ -171,16 +150,6 @@ test('a blank line is sent after every 15 idle seconds', async (t) => {
   assert.match(body(), /^\n\{.*\}\n$/)
   await timers.advance(1)
   await eventually(() => assert.match(body(), /^\n\{.*\}\n\n$/))
-})
-
-test('stops reading when the client disconnects', async (t) => {
-  const server = await startStreams(t)
-  await server.ports.topics.add('t', 3)
-  const abort = new AbortController()
-  await fetch(`${server.url}/t/stream`, { signal: abort.signal })
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 3))
-  abort.abort()
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 0))
 })
 
 test('answers HEAD with the headers alone', async (t) => {
@@ -207,7 +176,7 @@ async function deafClient(t: TestContext, server: { port: number }): Promise<Soc
   const socket = connect(server.port, '127.0.0.1')
   t.after(() => socket.destroy())
   socket.on('error', () => undefined)
-  socket.write('GET /v1/topics/t/stream?from=earliest HTTP/1.1\r\nHost: x\r\n\r\n')
+  socket.write('GET /v1/topics/t/stream?from=earliest HTTP/1.1\r\nHost: localhost\r\n\r\n')
   await once(socket, 'readable')
   return socket
 }

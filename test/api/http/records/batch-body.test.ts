@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { SynodError } from '../../../../src/base/errors.ts'
-import { BATCH_RECORDS_MAX, parseBatch, parseRecord } from '../../../../src/api/http/records/batch-body.ts'
+import { BATCH_RECORDS_MAX } from '../../../../src/api/service/produce/record-limits.ts'
+import { parseBatch, parseRecord } from '../../../../src/api/http/records/batch-body.ts'
 import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
 
 function parse(text: string) {

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import {
-  namedPartition,
-  partitionOfKey,
-  StickyPartitioner,
-} from '../../../../src/api/service/topics.ts'
+import { partitionOfKey } from '../../../../src/api/service/produce/plan.ts'
+import { StickyPartitioner } from '../../../../src/api/service/resources/sticky-partitioner.ts'
 import { openPorts } from '../support/test-ports.ts'
+import { findPartition } from '../../../../src/api/service/topics.ts'
 
 test('the default partitioner is zlib’s crc32 of the key’s UTF-8', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 7)
@@ -52,6 +50,6 @@ test('topics that are written in turn each use all their partitions', async (t) 
 
 test('a named partition has to exist', async (t) => {
   const topic = await (await openPorts(t)).topics.add('t', 2)
-  assert.equal(namedPartition(topic, 1), 1)
-  assert.throws(() => namedPartition(topic, 2), { code: 'partition-not-found' })
+  assert.equal(findPartition(topic, 1), 1)
+  assert.throws(() => findPartition(topic, 2), { code: 'partition-not-found' })
 })

@@ -6,12 +6,11 @@ import {
   checkHeaders,
   checkKey,
   draftBytes,
-  valueOfBody,
-  isJsonType,
   KEY_BYTES_MAX,
   RECORD_HEADERS_BYTES_MAX,
   RECORD_HEADERS_MAX,
-} from '../../../../src/api/http/records/record-draft.ts'
+} from '../../../../src/api/service/produce/record-limits.ts'
+import { isJsonType, valueOfBody } from '../../../../src/api/http/records/record-draft.ts'
 
 const makeError = (detail: string, hint: string) => new SynodError('invalid-field', detail, { hint })
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { AccountedRequest } from '../../../../src/api/http/server/accounted-request.ts'
 import { ConnectionTracker, type AccountedResponse } from '../../../../src/api/http/server/http-connection.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
-import { createPools } from '../../../../src/api/service/shared/pools.ts'
+import { createPools } from '../../../../src/api/service/resources/pools.ts'
 import { anyPlace } from '../support/accounts.ts'
 
 const STALL_MS = 60_000

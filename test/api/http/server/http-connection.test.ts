@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
-import { EventEmitter, getEventListeners } from 'node:events'
-import type { ServerResponse } from 'node:http'
+import { getEventListeners } from 'node:events'
 import { test } from 'node:test'
 
-import { PENDING_RESPONSES_MAX, disconnectSignal } from '../../../../src/api/http/server/http-connection.ts'
+import { PENDING_RESPONSES_MAX } from '../../../../src/api/http/server/http-connection.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
 
@@ -153,24 +152,16 @@ test('expectations other than 100-continue are ignored', async (t) => {
   assert.match(received(), /^HTTP\/1\.1 201 /)
 })
 
-test('a long poll ends at shutdown and leaks no listeners', (t) => {
+test('a long poll ends at shutdown and leaks no listeners', async (t) => {
+  const { api, gateway, ports } = await openWithTopic(t)
   // The source signals of `AbortSignal.any` would retain its result forever.
   t.mock.method(AbortSignal, 'any', () => assert.fail('It would leave something behind.'))
-  const closing = new AbortController()
-  const respond = () =>
-    Object.assign(new EventEmitter(), { req: { socket: new EventEmitter() } }) as unknown as ServerResponse
-  for (let poll = 0; poll < 20; poll++) {
-    const response = respond()
-    const signal = disconnectSignal(response, closing.signal)
-    assert.equal(signal.aborted, false)
-    response.emit('close')
-    assert.equal(signal.aborted, true)
-  }
-  const gone = Object.assign(respond(), { destroyed: true })
-  assert.equal(disconnectSignal(gone, closing.signal).aborted, true)
-  assert.equal(getEventListeners(closing.signal, 'abort').length, 0)
-  const signal = disconnectSignal(respond(), closing.signal)
-  closing.abort()
-  assert.equal(signal.aborted, true)
-  assert.equal(disconnectSignal(respond(), closing.signal).aborted, true)
+  const poll = (wait: string) => api.get(`/v1/topics/t/partitions/0/records?wait=${wait}`).expect(200)
+  for (let count = 0; count < 5; count++) await poll('1ms')
+  assert.equal(getEventListeners(gateway.service.closing, 'abort').length, 0)
+  const waiting = poll('60s').then(() => {})
+  await eventually(() => assert.equal(ports.log.waitingCount, 1))
+  gateway.service.drain()
+  await waiting
+  await poll('60s')
 })

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { test } from 'node:test'
 import { upTo } from '../../../support/lists.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { contextOf } from '../support/context.ts'
+import { callerOf, contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
@@ -30,13 +30,13 @@ test('the long requests of a broken connection are forgotten, and a pipelined on
 test('ending many requests lets the event loop run, and the change waits for the last one', async (t) => {
   const ports = await openPorts(t)
   const onChange = t.mock.method(ports.access, 'onChange')
-  const { longRequests, principal, meter } = contextOf(ports)
+  const gateway = contextOf(ports)
   const events: string[] = []
   const end = (): void => {
     events.push('ended')
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
   }
-  for (const _ of upTo(10)) longRequests.add(principal, { kind: 'poll', meter, check() {}, end })
+  for (const _ of upTo(10)) callerOf(gateway).watch({ rule: 'anyone' }, { end })
   t.mock.method(ports.access, 'resolve', () => assert.fail('revoked'))
   setImmediate(() => events.push('other work'))
   await onChange.mock.calls[0]!.arguments[0]()

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import { choice, duration, parseQuery, wholeNumber } from '../../../../src/api/http/server/request.ts'
+import { parseQuery } from '../../../../src/api/http/server/request.ts'
+import { durationParameter, integerParameter } from '../../../../src/api/http/api/parameters.ts'
 
 test('any value survives encoding', () => {
   fc.assert(
@@ -32,19 +33,15 @@ test('unknown, repeated and badly encoded parameters are rejected', () => {
   assert.deepEqual([...parseQuery('&key&', ['key'])], [['key', '']])
 })
 
-test('integers, durations and choices are validated', () => {
-  const query = parseQuery('n=7&big=99999999999999999&s=20&ms=500ms&w=all', ['n', 'big', 's', 'ms', 'w'])
-  assert.equal(wholeNumber(query, 'n', { min: 0, max: 7 }), 7)
-  assert.throws(() => wholeNumber(query, 'n', { min: 0, max: 6 }), { code: 'invalid-parameter' })
-  assert.throws(() => wholeNumber(query, 'big', { min: 0, max: Number.MAX_SAFE_INTEGER }), {
-    code: 'invalid-parameter',
-  })
-  assert.equal(wholeNumber(query, 'none', { min: 0, max: 6 }), undefined)
+test('integers and durations are validated', () => {
+  const integer = integerParameter('', { min: 1, max: 7 })
+  assert.deepEqual([integer.parse('7'), integer.parse(undefined)], [7, undefined])
+  for (const text of ['0', '8', '', '1.5', '1e0', '99999999999999999'])
+    assert.ok(!integer.safeParse(text).success, text)
+  const duration = durationParameter('', '', 20_000)
   assert.deepEqual(
-    [duration(query, 's', 60_000), duration(query, 'ms', 60_000), duration(query, 'none', 1)],
-    [20_000, 500, undefined],
+    ['20', '20s', '500ms', undefined].map((text) => duration.parse(text)),
+    [20_000, 20_000, 500, undefined],
   )
-  assert.throws(() => duration(query, 's', 19_999), { code: 'invalid-parameter' })
-  assert.equal(choice(query, 'w', ['majority', 'all']), 'all')
-  assert.throws(() => choice(query, 'w', ['majority']), { code: 'invalid-parameter' })
+  for (const text of ['21', '20001ms', '1m', '-1']) assert.ok(!duration.safeParse(text).success, text)
 })

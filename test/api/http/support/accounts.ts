@@ -1,7 +1,7 @@
 import { Socket } from 'node:net'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
-import { ConnectionAccount } from '../../../../src/api/service/shared/connection-account.ts'
-import { createPools } from '../../../../src/api/service/shared/pools.ts'
+import { ConnectionAccount } from '../../../../src/api/service/resources/connection-account.ts'
+import { createPools } from '../../../../src/api/service/resources/pools.ts'
 import { Pool, type Claim } from '../../../../src/base/pools/pool.ts'
 import { strangerAt } from '../../../../src/base/pools/holder.ts'
 

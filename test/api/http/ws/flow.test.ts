@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Chunk, TopicFollower } from '../../../../src/api/service/read/follower.ts'
+import type { Chunk } from '../../../../src/api/service/read/follower.ts'
 import type { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
 import { Flow } from '../../../../src/api/http/ws/socket/flow.ts'
 import { turns } from '../../../support/virtual-clock.ts'
@@ -109,7 +109,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
       const sent: number[] = []
       const granted = { records: 0, bytes: 0 }
       const flow = new Flow({
-        follower: follower as unknown as TopicFollower,
+        subscription: follower,
         connection: connection as unknown as WebSocketConnection,
         credit: { records: 0, bytes: 0 },
         fanOut: () => undefined,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { PlacedDraft } from '../../../../src/api/service/produce/plan.ts'
-import type { SessionCodec } from '../../../../src/api/http/ws/session/session-codec.ts'
+import type { SessionCodec } from '../../../../src/api/http/ws/session/codecs.ts'
 
 /** The records of a message that is a produce frame. */
 export function producedRecords(

@@ -3,14 +3,9 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
-import { Gate } from '../../../../src/api/service/gate.ts'
+import type { GatewayOptions } from '../../../../src/api/http/options.ts'
 import { OriginGuard } from '../../../../src/api/http/server/cors.ts'
-import { type SubscribeDependencies, UpgradeHandler } from '../../../../src/api/http/ws/subscribe.ts'
-import { Admission } from '../../../../src/api/service/shared/admission.ts'
-import { createPools } from '../../../../src/api/service/shared/pools.ts'
-import { LongRequests } from '../../../../src/api/service/shared/long-requests.ts'
-import type { GatewayContext } from '../../../../src/api/http/server/context.ts'
-import { StickyPartitioner, TopicCreator } from '../../../../src/api/service/topics.ts'
+import { UpgradeHandler } from '../../../../src/api/http/ws/subscribe.ts'
 import { contextOf } from '../support/context.ts'
 import { openPorts } from '../support/test-ports.ts'
 import { accountOf } from '../support/accounts.ts'
@@ -29,39 +24,20 @@ export interface Received {
   readonly closed: Promise<{ readonly code: number; readonly reason: string }>
 }
 
-type Setup = Partial<SubscribeDependencies>
+type Setup = Partial<GatewayOptions>
 
 /** A bare server on a free port that only takes subscriptions. Closed after the test. */
 export async function startSubscribeServer(t: TestContext, more: Setup = {}) {
   const ports = await openPorts(t)
   const errors: unknown[] = []
-  let requestCount = 0
-  const context = contextOf(ports, errors)
-  const pools = createPools({
-    ...context.options,
+  const limits = {
     inFlightBytesMax: SESSION_BUDGET_BYTES,
     sessionUnfinishedBytesMax: UNFINISHED_BYTES,
-  })
-  const gateway: GatewayContext = {
-    ...context,
-    options: { ...context.options, sessionFrameBytesMax: SESSION_FRAME_BYTES },
-    pools,
-    longRequests: new LongRequests(ports),
+    sessionFrameBytesMax: SESSION_FRAME_BYTES,
   }
-  const upgrade = new UpgradeHandler({
-    sessions: {
-      gateway,
-      produce: {
-        creator: new TopicCreator(),
-        sticky: new StickyPartitioner(() => true),
-        admission: new Admission(1_000_000),
-      },
-    },
-    origins: new OriginGuard(gateway),
-    gate: new Gate(),
-    newRequestId: () => `request-${++requestCount}`,
-    ...more,
-  })
+  const gateway = contextOf(ports, { ...limits, ...more }, errors)
+  const { pools } = gateway.service
+  const upgrade = new UpgradeHandler(gateway, new OriginGuard(gateway))
   const server = createServer()
   const sockets = new Set<Socket>()
   server.on('connection', (socket) => {

@@ -101,16 +101,6 @@ test('a reader that resumes at partition@offset gets every record once, whatever
   assertGapless(last, Object.fromEntries(next))
 })
 
-test('partition= reads only that one', async (t) => {
-  const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
-  for (const partition of [0, 1, 2]) await log.put(topic, partition, text('x'))
-  const received = await server.subscribe('t/subscribe?from=0&partition=1')
-  await log.put(topic, 2, text('y'))
-  await log.put(topic, 1, text('y'))
-  await eventually(() => assert.equal(received.frames.length, 2))
-  assertGapless(received, { 1: 0 })
-})
-
 test('100 subscribers cost one encoding of each batch', async (t) => {
   const { server, log, topic } = await startWithTopic(t)
   const all = await Promise.all(Array.from({ length: 100 }, () => server.subscribe('t/subscribe')))

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { CREDIT_MAX, granted, NO_CREDIT, recordsAllowed, spent } from '../../../../src/api/service/read/credit.ts'
+import {
+  CREDIT_MAX,
+  granted,
+  NO_CREDIT,
+  recordsAllowed,
+  spent,
+} from '../../../../src/api/service/read/credit.ts'
 
 const sizes = fc.array(fc.nat(20), { maxLength: 40 })
 const events = fc.array(

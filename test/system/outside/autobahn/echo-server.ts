@@ -4,8 +4,7 @@ import type { AddressInfo, Socket } from 'node:net'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
 import { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
 import { accountOf } from '../../../api/http/support/accounts.ts'
-import { checkHandshake } from '../../../../src/api/http/ws/handshake.ts'
-import { createWebSocketServer } from '../../../../src/api/http/ws/web-socket-server.ts'
+import { checkHandshake, createWebSocketServer } from '../../../../src/api/http/ws/handshake.ts'
 
 export interface EchoServer {
   readonly url: string

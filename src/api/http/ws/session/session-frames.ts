@@ -1,19 +1,21 @@
 import { z } from '@hono/zod-openapi'
 
+import { BATCH_RECORDS_MAX } from '../../../service/produce/record-limits.ts'
 import {
+  acksSchema,
   bounded,
   count,
   cursorText,
   partitionNumber,
   problemSchema,
+  producerIdSchema,
   receiptSchema,
   recordInputSchema,
   recordSchema,
   topicNameSchema,
 } from '../../api/schemas.ts'
-import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
-import { ACCESS_CLIENT_FRAMES, ACCESS_SERVER_FRAMES } from './access-frames.ts'
-import { FEED_CLIENT_FRAMES, FEED_SERVER_FRAMES } from './feed-frames.ts'
+import { afterSchema, feedEventSchema, FEEDS, type FeedName } from '../../feeds/feeds.ts'
+import { slotSchema } from '../../feeds/paxos-feed.ts'
 import { id, sid } from './frame-ids.ts'
 import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-frames.ts'
 
@@ -75,9 +77,10 @@ const produceEnvelope = z.strictObject({
   id,
   topic: topicNameSchema,
   records: z.unknown(),
+  acks: acksSchema.optional(),
   producer: z
     .strictObject({
-      id: z.string().regex(/^[\x21-\x7e]{1,64}$/),
+      id: producerIdSchema,
       epoch: count('A higher epoch fences all lower ones.'),
       seq: count('Counts the producer’s records in the partition, from 0.'),
       gaps: z
@@ -217,6 +220,70 @@ const error = z
   })
 const pong = z.strictObject({ type: z.literal('pong'), id: id.optional() }).openapi('PongFrame')
 
+/** All that a session may send before it has authenticated. The longest JWT must fit. */
+export const AUTH_BYTES_MAX = 32 * 1024
+
+const auth = z
+  .strictObject({
+    type: z.literal('auth'),
+    id,
+    token: bounded(z.string().min(1).max(AUTH_BYTES_MAX)).openapi({
+      description: 'A key, a token or a JWT.',
+    }),
+  })
+  .openapi('AuthFrame', {
+    description:
+      'Gives the session its credentials, or renews them for the same principal. The response is `authenticated` ' +
+      'or `error`. If the handshake had no credentials and the cluster needs some, this must be the first frame.',
+  })
+
+const authenticated = z
+  .strictObject({
+    type: z.literal('authenticated'),
+    id,
+    principal: z.string().openapi({ description: 'Identifies the caller.', example: 'key:KijqdREQEUr1' }),
+    expiresInMs: count('The time until the credentials expire. Omitted if they never do.').optional(),
+  })
+  .openapi('AuthenticatedFrame', { description: 'The session now uses the credentials of `auth`.' })
+
+const expiring = z
+  .strictObject({ type: z.literal('expiring'), inMs: count('The time until the credentials expire.') })
+  .openapi('ExpiringFrame', {
+    description: 'The credentials expire soon. Send `auth` with new ones, or the session will be closed.',
+  })
+
+const watch = z
+  .strictObject({
+    type: z.literal('watch'),
+    id,
+    sid,
+    feed: z.enum(Object.keys(FEEDS) as FeedName[]).describe('The feed to watch.'),
+    topic: topicNameSchema.optional(),
+    partition: partitionNumber.optional(),
+    slot: slotSchema,
+    after: afterSchema.describe('The `cursor` of an earlier `events` frame, to continue after it.'),
+  })
+  .openapi('WatchFrame', {
+    description:
+      'Starts a subscription to a feed of events. `topic` and `partition` are for the feeds of one partition. The ' +
+      'response is the first `events` frame, or `error`. It needs no credit, and `unsubscribe` ends it.',
+  })
+
+const events = z
+  .strictObject({
+    type: z.literal('events'),
+    id: id.optional(),
+    sid,
+    events: z.array(feedEventSchema),
+    cursor: z
+      .string()
+      .optional()
+      .describe('The position after these events. Omitted if more follow at once, and by the `paxos` feed.'),
+  })
+  .openapi('EventsFrame', {
+    description: 'Events of a feed. The first such frame has the `id` of the `watch` frame.',
+  })
+
 /** The client frames as they are documented. */
 export const CLIENT_FRAMES = {
   subscribe,
@@ -226,8 +293,8 @@ export const CLIENT_FRAMES = {
   unsubscribe,
   ping,
   ...GROUP_CLIENT_FRAMES,
-  ...ACCESS_CLIENT_FRAMES,
-  ...FEED_CLIENT_FRAMES,
+  auth,
+  watch,
 } as const
 
 export const SERVER_FRAMES = {
@@ -242,8 +309,9 @@ export const SERVER_FRAMES = {
   error,
   pong,
   ...GROUP_SERVER_FRAMES,
-  ...ACCESS_SERVER_FRAMES,
-  ...FEED_SERVER_FRAMES,
+  authenticated,
+  expiring,
+  events,
 } as const
 
 /** For example, `subscribe` becomes SubscribeFrame. */

@@ -1,32 +1,25 @@
-import { SynodError } from '../../../../base/errors.ts'
-import { draining } from '../../problem.ts'
+import { hasCode, SynodError } from '../../../../base/errors.ts'
 import type { Topic } from '../../../../base/topic.ts'
-import type { PlacedDraft, ProduceParts } from '../../../service/produce/plan.ts'
-import { findTopicFor, storeBatch } from '../../records/receipts.ts'
-import type { GatewayContext, RequestContext } from '../../server/context.ts'
-import type { WebSocketConnection } from '../socket/connection.ts'
-import type { SessionCodec } from './session-codec.ts'
+import { planAppend } from '../../../service/produce/plan.ts'
+import { Write } from '../../../service/produce/write.ts'
+import { draining } from '../../../service/service.ts'
+import { resultsJson } from '../../records/receipts.ts'
+import { CLOSE_CODE } from '../socket/close-code.ts'
 import type { ClientFrameOf } from './session-frames.ts'
+import type { SessionControl, SessionLink } from './session-link.ts'
 
 /** Concurrent produces per session, the same limit as for requests per HTTP connection. */
 const PRODUCES_MAX = 1_000
 /** A session remembers the epochs of this many recent producers. */
 export const OWN_PRODUCERS_MAX = 64
 
-type Producer = NonNullable<ClientFrameOf<'produce'>['producer']>
-
-export interface SessionProducesOptions {
-  readonly parts: SessionParts
-  readonly codec: SessionCodec
-  readonly connection: WebSocketConnection
-  readonly sendError: (error: unknown, about: { readonly id: string }, isIdempotent: boolean) => void
-  /** Called when the last pending produce has finished. */
-  readonly onIdle: () => void
-}
+type ProduceFrame = ClientFrameOf<'produce'>
+type Producer = NonNullable<ProduceFrame['producer']>
 
 /** The produces of one session. */
 export class SessionProduces {
-  readonly #options: SessionProducesOptions
+  readonly #link: SessionLink
+  readonly #session: SessionControl
   /** The highest epoch that this session has used, by producer id. */
   readonly #epochs = new Map<string, number>()
   /** The latest pending lookup, by topic. */
@@ -35,8 +28,9 @@ export class SessionProduces {
   #isFenced = false
   #whenFinished: (() => void) | undefined
 
-  constructor(options: SessionProducesOptions) {
-    this.#options = options
+  constructor(link: SessionLink, session: SessionControl) {
+    this.#link = link
+    this.#session = session
   }
 
   get isIdle(): boolean {
@@ -54,51 +48,44 @@ export class SessionProduces {
     if (this.isIdle) onFinished()
   }
 
-  async store(frame: ClientFrameOf<'produce'>, data: Buffer, context: RequestContext): Promise<void> {
-    const { id, topic, producer } = frame
-    const { parts, codec, connection, sendError } = this.#options
-    const { admission } = parts.produce
-    if (this.#whenFinished !== undefined) return sendError(draining(), { id }, false)
-    const claim = context.pools.bodies.claim(context.meter.holder)
-    if (this.#count === PRODUCES_MAX || !claim.take(data.length)) {
-      sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id }, false)
-      return
-    }
-    let leave: (() => void) | undefined
+  async store(frame: ProduceFrame, data: Buffer): Promise<void> {
+    const { id, producer, acks = 'majority' } = frame
+    const link = this.#link
+    const { caller, codec, connection } = link
+    if (this.#whenFinished !== undefined) return link.sendError(draining(), { id })
+    const claim = caller.service.pools.bodies.claim(caller.meter.holder)
+    if (this.#count === PRODUCES_MAX || !claim.take(data.length))
+      return link.sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id })
     this.#count++
     // A producer with gaps stands for one input partition. Losing that partition must not end the whole session.
     const ownProducer = producer?.gaps === true ? undefined : producer
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
+    let write: Write | undefined
     try {
-      leave = admission.enter(context.meter.writer, data.length)
-      const appendOptions = { idempotency, expectedOffset: undefined, acks: 'majority' } as const
-      const placed = codec.recordsOf(data, frame)
-      const found = await this.#find(context, topic, placed)
-      const { results } = await storeBatch(context, parts.produce, { topic: found, appendOptions, placed })
+      write = new Write(caller, frame.topic, data.length)
+      const records = codec.recordsOf(data, frame)
+      const topic = await this.#inOrder(frame.topic, write.findTopic())
+      const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
+      const results = resultsJson(caller, plan, await write.append(plan))
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
-      sendError(error, { id }, idempotency !== undefined)
+      link.sendError(error, { id }, idempotency !== undefined)
       this.#isFenced ||= this.#isTakenOver(error, ownProducer)
     } finally {
-      this.#count--
-      leave?.()
+      write?.end()
       claim.release()
-      if (this.#count === 0) this.#becameIdle()
+      if (--this.#count === 0) this.#becameIdle()
     }
   }
 
   #becameIdle(): void {
-    this.#options.onIdle()
+    if (this.#isFenced) this.#session.close(CLOSE_CODE.FENCED, 'producer-fenced')
     this.#whenFinished?.()
   }
 
-  /**
-   * Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller.
-   */
-  async #find(context: RequestContext, topicName: string, placed: readonly PlacedDraft[]): Promise<Topic> {
-    const { parts } = this.#options
-    const found = findTopicFor(context, parts.produce, { topicName, placed })
+  /** Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller. */
+  async #inOrder(topicName: string, found: Promise<Topic>): Promise<Topic> {
     const before = this.#lookups.get(topicName)
     const scheduled = before === undefined ? found : Promise.allSettled([before, found])
     this.#lookups.set(topicName, scheduled)
@@ -121,14 +108,7 @@ export class SessionProduces {
 
   /** If this session started the newer epoch itself, a fenced request is merely late. */
   #isTakenOver(error: unknown, producer: Producer | undefined): boolean {
-    if (!(error instanceof SynodError) || error.code !== 'producer-fenced' || producer === undefined)
-      return false
+    if (!hasCode(error, 'producer-fenced') || producer === undefined) return false
     return (this.#epochs.get(producer.id) ?? producer.epoch) <= producer.epoch
   }
-}
-
-/** State that all sessions of a broker share. */
-export interface SessionParts {
-  readonly gateway: GatewayContext
-  readonly produce: ProduceParts
 }

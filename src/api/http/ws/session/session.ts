@@ -1,112 +1,93 @@
-import { CLUSTER_SECRET } from '../../../../services/access/principal.ts'
 import { SynodError } from '../../../../base/errors.ts'
-import { checkRule, type Need } from '../../server/credentials.ts'
+import type { PresentedCredentials } from '../../../../services/access/authenticator.ts'
+import { CLUSTER_SECRET } from '../../../../services/access/principal.ts'
+import { auditSecretUse } from '../../../service/audit.ts'
+import type { Caller, Need } from '../../../service/caller.ts'
+import { FEEDS } from '../../feeds/feeds.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { describeError, reportSafely } from '../../server/rejection.ts'
-import { auditError, auditSecretUse } from '../../../service/audit.ts'
-import type { Timers } from '../../../../base/time/clock.ts'
-import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../socket/close-code.ts'
+import { CLOSE_CODE, findsNoQuorum } from '../socket/close-code.ts'
 import type { WebSocketConnection } from '../socket/connection.ts'
 import type { FrameCost } from '../socket/frame-pace.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../socket/frame-size.ts'
-import { AUTH_BYTES_MAX } from './access-frames.ts'
-import { costOf, needOf } from './frame-access.ts'
-import { SessionAccess, type SessionAccessOptions } from './session-access.ts'
-import type { SessionCodec } from './session-codec.ts'
-import type { ClientFrame, ServerFrame } from './session-frames.ts'
-import { SessionProduces, type SessionParts } from './session-produces.ts'
-import { SUBPROTOCOLS } from './session-protocol.ts'
+import type { ServedSocket } from '../socket/subscribers.ts'
+import { SUBPROTOCOLS, TEXT_CODEC, type SessionCodec } from './codecs.ts'
+import { SessionAccess } from './session-access.ts'
+import { AUTH_BYTES_MAX, type ClientFrame, type ClientFrameOf } from './session-frames.ts'
+import { SessionLink, type ErrorSubject, type SessionControl } from './session-link.ts'
+import { SessionProduces } from './session-produces.ts'
 import { SUBSCRIPTIONS_MAX, SubscriptionTable } from './subscription-table.ts'
-import type { ServedSocket } from '../simple-session.ts'
+import { subscribeNeed } from './subscriptions.ts'
 
-export const SESSION_PATH = '/v1/ws'
 const HEARTBEAT_MS = 15_000
 
-export interface SessionOptions extends Pick<SessionAccessOptions, 'meter' | 'caller'> {
-  readonly parts: SessionParts
-  readonly codec: SessionCodec
-  /** The client offered only unsupported subprotocols. It gets an error as a text frame. */
-  readonly isProtocolUnknown: boolean
-  readonly timers: Timers
-  /** Identifies the session in `welcome` and in the broker's log. */
-  readonly requestId: string
-  readonly host: string
-  readonly address: string
-  readonly peer: string
+interface FrameTerms<Frame> {
+  readonly cost: FrameCost
+  /**
+   * What the frame needs besides an authenticated session. With 'subscription', it needs the right of the subscription that it
+   * addresses. That takes no check of its own, because a subscription is removed as soon as it loses its right.
+   */
+  readonly needs: 'nothing' | 'subscription' | ((frame: Frame) => Need)
+}
+
+/** A new client frame does not compile without an entry. */
+const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFrameOf<Type>> } = {
+  auth: { cost: 'request', needs: 'nothing' },
+  ping: { cost: 'small', needs: 'nothing' },
+  subscribe: { cost: 'request', needs: ({ topic, group }) => subscribeNeed(topic, group?.name) },
+  watch: { cost: 'request', needs: ({ feed, topic }) => ({ rule: FEEDS[feed].rule, topic }) },
+  produce: { cost: 'produce', needs: ({ topic }) => ({ rule: 'produce', topic }) },
+  credit: { cost: 'small', needs: 'subscription' },
+  seek: { cost: 'request', needs: 'subscription' },
+  unsubscribe: { cost: 'small', needs: 'subscription' },
+  ack: { cost: 'small', needs: 'subscription' },
+  release: { cost: 'small', needs: 'subscription' },
+  drain: { cost: 'small', needs: 'subscription' },
+  // It restarts the reading of all partitions, like a seek.
+  pause: { cost: 'request', needs: 'subscription' },
 }
 
 /** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
-export class Session implements ServedSocket {
+export class Session implements ServedSocket, SessionControl {
+  readonly #link: SessionLink
   readonly #connection: WebSocketConnection
-  readonly #options: SessionOptions
+  readonly #isProtocolUnknown: boolean
   readonly #access: SessionAccess
   readonly #subscriptions: SubscriptionTable
   readonly #produces: SessionProduces
-  #latestContext: RequestContext | undefined
   #hasFailed = false
   #heartbeatAtMs: number
 
-  constructor(connection: WebSocketConnection, options: SessionOptions) {
+  /**
+   * Without a codec, the client offered only unsupported subprotocols, and gets an error as a text frame. `origin` has the facts of
+   * the connection, for the credentials of `auth` frames.
+   */
+  constructor(
+    caller: RequestContext,
+    connection: WebSocketConnection,
+    codec: SessionCodec | undefined,
+    origin: PresentedCredentials,
+  ) {
+    const link = (this.#link = new SessionLink(caller, connection, codec ?? TEXT_CODEC))
     this.#connection = connection
-    this.#options = options
-    this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, timers, meter, caller } = options
+    this.#isProtocolUnknown = codec === undefined
+    this.#heartbeatAtMs = caller.options.timers.nowMs()
+    this.#access = new SessionAccess(link, this, origin)
+    this.#subscriptions = new SubscriptionTable(link, this)
+    this.#produces = new SessionProduces(link, this)
     connection.account.onEvicted = (error) => {
       this.#giveUp(error, CLOSE_CODE.TRY_LATER)
       connection.evict()
     }
-    this.#access = new SessionAccess({
-      gateway: parts.gateway,
-      connection,
-      timers,
-      meter,
-      caller,
-      send: (frame) => this.#send(frame),
-      sendError: (error, about) => {
-        this.#auditError('frame:auth', error)
-        this.#sendError(error, about)
-      },
-      onAdmitted: () => {
-        auditSecretUse(this.#context(), 'openSession')
-        this.#sendWelcome()
-      },
-      onRenewed: () => auditSecretUse(this.#context(), 'frame:auth'),
-      onChanged: (current) => this.#subscriptions.authorize(current),
-      onLost: (error, code, id) => this.#lockOut(error, { id }, code),
-    })
-    this.#subscriptions = new SubscriptionTable({
-      parts,
-      codec,
-      timers,
-      connection,
-      context: () => this.#context(),
-      send: (frame) => this.#send(frame),
-      sendError: (error, about) => this.#sendError(error, about, isUnconfirmed(error)),
-      sendHeartbeat: () => this.#sendHeartbeat(),
-      onFull: (error, id) => this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS),
-      onFailed: (error) => this.#closeIfNoQuorum(error),
-    })
-    this.#produces = new SessionProduces({
-      parts,
-      codec,
-      connection,
-      sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
-      onIdle: () => {
-        if (this.#produces.isFenced) this.close(CLOSE_CODE.FENCED, 'producer-fenced')
-      },
-    })
   }
 
   async run(): Promise<void> {
-    const { parts } = this.#options
     const closed = this.#connection.closed()
-    if (this.#options.isProtocolUnknown) {
-      const hint = `Offer ${SUBPROTOCOLS.join(' or ')}, or none.`
+    if (this.#isProtocolUnknown) {
       const error = new SynodError('not-acceptable', 'None of the offered subprotocols is supported.', {
-        hint,
+        hint: `Offer ${SUBPROTOCOLS.join(' or ')}, or none.`,
       })
       this.#connection.limitInput(AUTH_BYTES_MAX, () => {})
-      this.#fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
+      this.fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
       await closed
       return
     }
@@ -115,18 +96,25 @@ export class Session implements ServedSocket {
     const hasLeft = await closed
     this.#access.end()
     // After `goaway`, a client closes in order to continue on another broker.
-    await this.#subscriptions.endAll(hasLeft && !parts.gateway.closing.aborted ? 'leave' : 'detach')
+    await this.#subscriptions.endAll(
+      hasLeft && !this.#link.caller.service.closing.aborted ? 'leave' : 'detach',
+    )
   }
 
   sweep(nowMs: number): void {
     this.#connection.sweep(nowMs)
-    this.#checkUnfinished(nowMs)
-    if (this.#access.isAdmitted && nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
+    // A stalled message must not occupy its pool forever.
+    const { bodyTimeoutMs } = this.#link.caller.options
+    if (this.#connection.unfinished.isLate(nowMs, bodyTimeoutMs)) {
+      const detail = `A frame did not end within ${bodyTimeoutMs} ms.`
+      this.#giveUp(new SynodError('request-timeout', detail), CLOSE_CODE.FAILED)
+    }
+    if (this.#access.isAdmitted && nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.sendHeartbeat()
   }
 
   announceClose(closeInMs: number): boolean {
-    this.#subscriptions.stopGroups()
-    this.#send({ type: 'goaway', closeInMs })
+    this.#subscriptions.announceClose()
+    this.#link.send({ type: 'goaway', closeInMs })
     return this.#connection.isOpen
   }
 
@@ -140,29 +128,9 @@ export class Session implements ServedSocket {
     this.#connection.terminate()
   }
 
-  #context(): RequestContext {
-    const { principal } = this.#access
-    if (this.#latestContext?.principal === principal) return this.#latestContext
-    const { parts, requestId, host, address, peer, meter } = this.#options
-    const request = {
-      requestId,
-      path: SESSION_PATH,
-      search: '',
-      params: [],
-      host,
-      address,
-      peer,
-      principal,
-      meter,
-      account: this.#connection.account,
-    }
-    return (this.#latestContext = { ...parts.gateway, ...request, rule: 'anyone' })
-  }
-
-  #sendWelcome(): void {
-    const { parts, requestId } = this.#options
-    const { options, ports } = parts.gateway
-    this.#send({
+  welcome(): void {
+    const { requestId, options, ports } = this.#link.caller
+    this.#link.send({
       type: 'welcome',
       session: requestId,
       broker: String(ports.cluster.broker),
@@ -176,28 +144,37 @@ export class Session implements ServedSocket {
     })
   }
 
-  #sendHeartbeat(): void {
-    const { timers, codec } = this.#options
-    this.#heartbeatAtMs = timers.nowMs()
+  sendHeartbeat(): void {
+    const { caller, codec } = this.#link
+    this.#heartbeatAtMs = caller.options.timers.nowMs()
     this.#connection.writeHeartbeat(codec.frame({ type: 'heartbeat', subs: this.#subscriptions.states() }))
   }
 
-  #send(frame: ServerFrame): void {
-    if (this.#connection.isOpen) this.#connection.write([this.#options.codec.frame(frame)])
+  fail(error: unknown, about: ErrorSubject, code: number): void {
+    this.#hasFailed = true
+    this.#link.sendError(error, about)
+    const reason = error instanceof SynodError ? error.code : 'internal'
+    if (this.#access.isAdmitted) this.close(code, reason)
+    else this.#connection.giveUp(code, reason)
   }
 
-  /** A stalled message must not occupy its pool forever. */
-  #checkUnfinished(nowMs: number): void {
-    const timeoutMs = this.#options.parts.gateway.options.bodyTimeoutMs
-    if (!this.#connection.unfinished.isLate(nowMs, timeoutMs)) return
-    const detail = `A frame did not end within ${timeoutMs} ms.`
-    this.#giveUp(new SynodError('request-timeout', detail), CLOSE_CODE.FAILED)
+  /** Does not wait for the client's close frame, which a caller without rights may never send. */
+  lockOut(error: unknown, code: number, id?: string): void {
+    this.#link.auditError(error, 'openSession')
+    this.fail(error, { id }, code)
+    void this.#subscriptions.endAll('detach')
+  }
+
+  /** Closes an otherwise idle session whose last subscription found no quorum, so that the client tries another broker. */
+  subscriptionFailed(error: unknown): void {
+    if (this.#subscriptions.size > 0 || !this.#produces.isIdle || !findsNoQuorum(error)) return
+    this.close(CLOSE_CODE.NO_QUORUM, 'no-quorum')
   }
 
   #giveUp(error: SynodError, code: number): void {
     if (!this.#connection.isOpen) return
     this.#hasFailed = true
-    this.#sendError(error, {})
+    this.#link.sendError(error, {})
     this.#subscriptions.stopAll()
     this.#connection.giveUp(code, error.code)
   }
@@ -205,10 +182,14 @@ export class Session implements ServedSocket {
   #take(data: Buffer, isBinary: boolean): FrameCost {
     const frame = this.#read(data, isBinary)
     if (frame === undefined) return 'small'
-    if (!this.#access.isAdmitted && frame.type !== 'auth') this.#access.rejectFirstFrame(idOf(frame))
+    const { cost, needs } = FRAME_TERMS[frame.type] as FrameTerms<ClientFrame>
+    if (!this.#access.isAdmitted && frame.type !== 'auth') this.#access.rejectFirstFrame(frameIdOf(frame))
     // An ack that crosses the broker's close frame still saves its work from being repeated.
-    else if (this.#connection.isOpen || frame.type === 'ack') this.#handle(frame, data)
-    return costOf(frame)
+    else if (this.#connection.isOpen || frame.type === 'ack') {
+      const need = typeof needs === 'function' ? needs(frame) : undefined
+      if (need === undefined || this.#isAllowed(frame, need)) this.#handle(frame, data, need)
+    }
+    return cost
   }
 
   /** Undefined if the session has failed, before this frame or because of it. */
@@ -216,39 +197,44 @@ export class Session implements ServedSocket {
     if (this.#hasFailed || this.#produces.isFenced) return undefined
     try {
       if (this.#access.isAdmitted || data.length <= AUTH_BYTES_MAX)
-        return this.#options.codec.read(data, isBinary)
+        return this.#link.codec.read(data, isBinary)
       this.#access.rejectOversized()
     } catch (error) {
-      this.#fail(error, {}, CLOSE_CODE.BAD_FRAME)
+      this.fail(error, {}, CLOSE_CODE.BAD_FRAME)
     }
     return undefined
   }
 
-  #handle(frame: ClientFrame, data: Buffer): void {
-    const need = needOf(frame)
+  /** The service checks again. This check comes before the frame takes a place, and writes the audit log. */
+  #isAllowed(frame: ClientFrame, need: Need): boolean {
+    const { caller } = this.#link
     try {
-      if (need !== undefined) checkRule(this.#access.principal, need.requirement, need.target)
+      caller.authorize(need)
     } catch (error) {
-      this.#auditError(`frame:${frame.type}`, error, pathOf(need))
+      this.#link.auditError(error, `frame:${frame.type}`, pathOf(need, caller))
       // With a sid, the error would end a running subscription that happens to have the same one.
-      const isNew =
-        (frame.type === 'subscribe' || frame.type === 'watch') && !this.#subscriptions.has(frame.sid)
-      return this.#sendError(error, { id: idOf(frame), sid: isNew ? frame.sid : undefined })
+      const isNew = 'sid' in frame && !this.#subscriptions.has(frame.sid)
+      this.#link.sendError(error, { id: frameIdOf(frame), sid: isNew ? frame.sid : undefined })
+      return false
     }
-    if (need !== undefined && this.#access.principal.id === CLUSTER_SECRET)
-      auditSecretUse({ ...this.#context(), path: pathOf(need) }, `frame:${frame.type}`)
+    if (caller.principal.id === CLUSTER_SECRET)
+      auditSecretUse(caller, { operationId: `frame:${frame.type}`, path: pathOf(need, caller) })
+    return true
+  }
+
+  #handle(frame: ClientFrame, data: Buffer, need: Need | undefined): void {
     switch (frame.type) {
       case 'auth':
         return this.#access.authenticate(frame)
       case 'subscribe':
       case 'watch':
-        return this.#subscriptions.subscribe(frame)
+        return this.#subscriptions.subscribe(frame, need!)
       case 'credit':
         return this.#subscriptions.grant(frame)
       case 'produce':
-        return void this.#produces.store(frame, data, this.#context())
+        return void this.#produces.store(frame, data)
       case 'seek':
-        return void this.#subscriptions.seek(frame)
+        return this.#subscriptions.seek(frame)
       case 'unsubscribe':
         return void this.#subscriptions.unsubscribe(frame)
       case 'ack':
@@ -257,61 +243,15 @@ export class Session implements ServedSocket {
       case 'pause':
         return this.#subscriptions.toGroup(frame, data.length)
       case 'ping':
-        return this.#send({ type: 'pong', id: frame.id })
+        return this.#link.send({ type: 'pong', id: frame.id })
     }
   }
-
-  /**
-   * Closes an otherwise idle session whose last subscription found no quorum, so that the client tries another broker.
-   */
-  #closeIfNoQuorum(error: unknown): void {
-    if (this.#subscriptions.size > 0 || !this.#produces.isIdle || !findsNoQuorum(error)) return
-    this.close(CLOSE_CODE.NO_QUORUM, 'no-quorum')
-  }
-
-  #sendError(
-    error: unknown,
-    about: { readonly id?: string | undefined; readonly sid?: string | undefined },
-    isIdempotent = false,
-  ): void {
-    this.#report(() => {
-      this.#send({
-        type: 'error',
-        ...about,
-        problem: { ...describeError(this.#context(), error, isIdempotent) },
-      })
-    })
-  }
-
-  #auditError(event: string, error: unknown, path = SESSION_PATH): void {
-    this.#report(() => auditError({ ...this.#context(), path }, event, error))
-  }
-
-  #report(report: () => void): void {
-    reportSafely(this.#context(), () => this.terminate(), report)
-  }
-
-  /** Does not wait for the client's close frame, which a caller without rights may never send. */
-  #lockOut(error: unknown, about: { readonly id: string | undefined }, code: number): void {
-    this.#auditError('openSession', error)
-    this.#fail(error, about, code)
-    void this.#subscriptions.endAll('detach')
-  }
-
-  #fail(error: unknown, about: { readonly id?: string | undefined }, code: number): void {
-    this.#hasFailed = true
-    this.#sendError(error, about)
-    const reason = error instanceof SynodError ? error.code : 'internal'
-    if (this.#access.isAdmitted) this.close(code, reason)
-    else this.#connection.giveUp(code, reason)
-  }
 }
 
-function pathOf(need: Need | undefined): string {
-  const topic = need?.target.topic
-  return topic === undefined ? SESSION_PATH : `/v1/topics/${topic}`
+function pathOf({ topic }: Need, caller: Caller): string {
+  return topic === undefined ? caller.path : `/v1/topics/${topic}`
 }
 
-function idOf(frame: ClientFrame): string | undefined {
+function frameIdOf(frame: ClientFrame): string | undefined {
   return 'id' in frame ? frame.id : undefined
 }

@@ -1,110 +1,97 @@
-import { SynodError } from '../../../../base/errors.ts'
-import type { StageTime } from '../../../../base/observability/stages.ts'
-import type { Timers } from '../../../../base/time/clock.ts'
-import { invariant } from '../../../../base/invariant.ts'
-import type { Topic } from '../../../../base/topic.ts'
-import { encodeCursor } from '../../../service/read/cursor.ts'
-import { TopicFollower, type Chunk } from '../../../service/read/follower.ts'
-import { resolveCursor, resolvePlan, trimmedTo } from '../../../service/read/start.ts'
-import { UNREADABLE_MS_MAX } from '../../../service/log-reads.ts'
-import { CURSOR_PREFIX } from '../../../service/read/start-position.ts'
-import { findTarget } from '../../follow/target.ts'
-import type { Ports } from '../../../service/ports.ts'
-import { type LookupContext, type RequestContext } from '../../server/context.ts'
-import type { WebSocketConnection } from '../socket/connection.ts'
-import { granted, type Credit, type CreditGrant } from '../../../service/read/credit.ts'
+import { hasCode, SynodError } from '../../../../base/errors.ts'
+import type { Claim } from '../../../../base/pools/pool.ts'
+import type { GroupMode } from '../../../../services/groups/port/settings.ts'
+import type { Need } from '../../../service/caller.ts'
+import { recordIdText, RELEASE_DELAY_MS } from '../../../service/groups/deliveries.ts'
+import { consumeNeed, findGroupTarget, fullGroupId } from '../../../service/groups/lookup.ts'
+import { GroupSubscription } from '../../../service/groups/subscription.ts'
+import type { MemberEvent, WorkerAck, WorkerEnding } from '../../../service/groups/worker.ts'
+import { granted, type Credit } from '../../../service/read/credit.ts'
+import type { Chunk } from '../../../service/read/follower.ts'
+import { fromCursor } from '../../../service/read/start-position.ts'
+import { findTarget, readNeed, resumeStart } from '../../../service/read/start.ts'
+import { positionList, progressOf, TopicSubscription } from '../../../service/read/subscription.ts'
+import { draining } from '../../../service/service.ts'
+import { topicIdentity } from '../../../service/topics.ts'
+import { parseFailure, parseRecordId } from '../../api/group-schemas.ts'
+import { pumpFeed, type FeedSink } from '../../feeds/feed.ts'
+import { FEEDS } from '../../feeds/feeds.ts'
+import { fieldError } from '../../records/batch-body.ts'
 import { Flow } from '../socket/flow.ts'
 import { frameSizedParts } from '../socket/frame-size.ts'
-import type { ServerFrame, SubscriptionState } from './session-frames.ts'
-import type { RecordsHead } from './session-codec.ts'
+import { GroupSocket, type Pings } from '../socket/group-socket.ts'
+import type { ClientFrameOf, ServerFrame, SubscriptionState } from './session-frames.ts'
+import type { SessionLink } from './session-link.ts'
 
 /** Small, since a subscription without credit holds one. */
 const CHUNK_BYTES_MAX = 64 * 1024
+const RECORDS_PER_PING = 100
+/** The memory of a pending ack, besides its frame. */
+const ACK_OVERHEAD_BYTES = 1_024
 
-export interface SessionSubscriptionOptions {
-  readonly ports: Pick<Ports, 'log' | 'topics'>
-  readonly timers: Timers
-  readonly sid: string
-  readonly connection: WebSocketConnection
-  readonly credit: Credit
-  readonly send: (frame: ServerFrame) => void
-  readonly encode: (chunk: Chunk, head: RecordsHead) => readonly Buffer[]
-  readonly fanOut: StageTime
-  /** The subscription has failed and sends nothing more. */
-  readonly onFailed: (error: unknown) => void
+export type GroupFrame = ClientFrameOf<'ack' | 'release' | 'drain' | 'pause'>
+type SubscribeFrame = ClientFrameOf<'subscribe'>
+type Seek = (frame: ClientFrameOf<'seek'>) => Promise<void>
+/** The subscription has failed after its start, and sends nothing more. */
+type Fail = (error: unknown) => void
+
+/** What a session needs from a subscription to a topic, a group or a feed. */
+export interface SessionSubscription {
+  /** Resolves when the response to its first frame is sent. */
+  start(): Promise<void>
+  /** For `heartbeat`. Undefined if there is nothing to report. */
+  state(): Omit<SubscriptionState, 'sid'> | undefined
+  grant(grant: Credit): void
+  /** The function that moves it, or the reason why it cannot be moved. Undefined until it has started. */
+  seeker(): Seek | SynodError | undefined
+  toGroup?(frame: GroupFrame, frameBytes: number): Promise<void>
+  /** The broker is shutting down. */
+  announceClose?(): void
+  /** Sends no more records. */
+  stop(): void
+  /** Gives up its work, after `stop`. Never rejects. */
+  end?(how: WorkerEnding): Promise<void>
 }
 
-interface EpochState {
-  readonly topic: Topic
-  readonly isWholeTopic: boolean
-  readonly epoch: number
-  readonly flow: Flow
-  readonly follower: TopicFollower
-  /** The next offset to send, by partition. */
-  readonly positions: Map<number, number>
+export function subscribeNeed(topic: string, group: string | undefined): Need {
+  return group === undefined ? readNeed(topic) : consumeNeed({ topic, group })
 }
 
-/**
- * One subscription of a session. Each seek or reset starts a new epoch with its own flow, so no record of the old
- * position can follow it.
- */
-export class SessionSubscription {
-  readonly #options: SessionSubscriptionOptions
-  #current: EpochState | undefined
-  #credit: Credit
+/** Each seek or trim starts a new epoch. A seek also starts a new flow, so no record of the old position can follow it. */
+export class TopicInSession implements SessionSubscription {
+  readonly #link: SessionLink
+  readonly #frame: SubscribeFrame
+  readonly #fail: Fail
+  #current: { readonly subscription: TopicSubscription; readonly flow: Flow } | undefined
+  /** A client may grant credit before the start is resolved. */
+  #earlyCredit: Credit
+  #epoch = -1
   #isStopped = false
 
-  constructor(options: SessionSubscriptionOptions) {
-    this.#options = options
-    this.#credit = options.credit
+  constructor(link: SessionLink, frame: SubscribeFrame, fail: Fail) {
+    this.#link = link
+    this.#frame = frame
+    this.#fail = fail
+    this.#earlyCredit = frame.credit
   }
 
-  /** Starts a new epoch in response to the `subscribe` or `seek` request `id`. */
-  begin(start: SessionStart, id: string): void {
-    if (this.#isStopped) return
-    const current = this.#enter(start)
-    const { sid, send } = this.#options
-    send({
-      type: 'subscribed',
-      id,
-      sid,
-      epoch: current.epoch,
-      positions: positionsOf(current.positions),
-      cursor: cursorOf(current),
-    })
-    if (start.lostCount > 0) this.#sendReset(current, start.lostCount)
-    void this.#run(current)
+  start(): Promise<void> {
+    return this.#moveTo(this.#frame)
   }
 
-  grant(grant: CreditGrant): void {
-    // A client may grant credit before the start is resolved.
-    if (this.#current === undefined) this.#credit = granted(this.#credit, grant)
+  state(): Omit<SubscriptionState, 'sid'> | undefined {
+    if (this.#current === undefined) return undefined
+    const { positions, highWatermarks } = this.#current.subscription
+    return { ...progressOf(positions, highWatermarks), creditLeft: this.#credit }
+  }
+
+  grant(grant: Credit): void {
+    if (this.#current === undefined) this.#earlyCredit = granted(this.#earlyCredit, grant)
     else this.#current.flow.grant(grant)
   }
 
-  /** The topic and partitions for a seek. Undefined until the subscription has started. */
-  get target():
-    { readonly topicName: string; readonly partitions: readonly number[] | undefined } | undefined {
-    const current = this.#current
-    if (current === undefined) return undefined
-    return {
-      topicName: current.topic.name,
-      partitions: current.isWholeTopic ? undefined : [...current.positions.keys()],
-    }
-  }
-
-  /** Undefined until the subscription has started. */
-  state(): Omit<SubscriptionState, 'sid'> | undefined {
-    const current = this.#current
-    if (current === undefined) return undefined
-    let highWatermark = 0
-    let lag = 0
-    for (const [partition, nextOffset] of current.positions) {
-      const known = Math.max(nextOffset, current.follower.highWatermarks.get(partition) ?? 0)
-      highWatermark += known
-      lag += known - nextOffset
-    }
-    return { highWatermark, lag, creditLeft: current.flow.credit ?? this.#credit }
+  seeker(): Seek | undefined {
+    return this.#current === undefined ? undefined : (frame) => this.#moveTo(frame)
   }
 
   stop(): void {
@@ -112,139 +99,262 @@ export class SessionSubscription {
     this.#current?.flow.stop()
   }
 
-  #enter({ topic, isWholeTopic, starts }: SessionStart): EpochState {
-    const before = this.#current
-    before?.flow.stop()
-    this.#credit = before?.flow.credit ?? this.#credit
-    const { ports, timers, connection, fanOut } = this.#options
-    const follower = new TopicFollower(ports.log, topic, starts, {
-      account: connection.account,
-      ends: undefined,
-      bytesMax: CHUNK_BYTES_MAX,
-      timers,
-      retryForMs: UNREADABLE_MS_MAX,
-      topics: isWholeTopic ? ports.topics : undefined,
+  get #credit(): Credit {
+    return this.#current?.flow.credit ?? this.#earlyCredit
+  }
+
+  /** Errors: 'invalid-field', and those of `findTarget` and `resumeStart`. */
+  async #moveTo({ id, from, cursor }: ClientFrameOf<'subscribe' | 'seek'>): Promise<void> {
+    const { caller } = this.#link
+    const { sid, topic: topicName, partitions } = this.#frame
+    if (cursor !== undefined && from !== undefined)
+      throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
+        hint: 'Give one of the two.',
+      })
+    const wanted = cursor === undefined ? from : fromCursor(cursor)
+    const target = await findTarget(caller, { topicName, partitions, from: wanted, fallback: 'latest' })
+    const start = await resumeStart(caller, target)
+    if (this.#isStopped) return
+    const options = { bytesMax: CHUNK_BYTES_MAX, givesUp: true, onRevoked: this.#fail }
+    const subscription = new TopicSubscription(caller, start, options)
+    this.#current?.flow.stop()
+    const flow = this.#flowOf(subscription)
+    this.#current = { subscription, flow }
+    const positions = positionList(subscription.positions)
+    this.#link.send({
+      type: 'subscribed',
+      id,
+      sid,
+      epoch: ++this.#epoch,
+      positions,
+      cursor: subscription.cursor,
     })
-    const flow = new Flow({
-      follower,
+    if (start.reset?.reason === 'offset-trimmed') this.#sendReset(subscription, start.reset.lost)
+    flow.run().catch((error: unknown) => {
+      if (!this.#isStopped && this.#current?.flow === flow) this.#fail(error)
+    })
+  }
+
+  #flowOf(subscription: TopicSubscription): Flow {
+    const { caller, connection, codec } = this.#link
+    const { sid, topic: topicName } = this.#frame
+    const encode = (part: Chunk): readonly Buffer[] => {
+      subscription.advance(part.partition, part.fromOffset, part.nextOffset)
+      return codec.records(part, { topicName, sid, epoch: this.#epoch, cursor: subscription.cursor })
+    }
+    return new Flow({
+      subscription,
       connection,
       credit: this.#credit,
-      encode: (chunk) => frameSizedParts(chunk).flatMap((part) => this.#encode(current, part)),
-      fanOut,
+      encode: (chunk) => frameSizedParts(chunk).flatMap(encode),
+      recover: (error) => {
+        const { lost } = subscription.skipTrimmed(error)
+        this.#epoch++
+        this.#sendReset(subscription, lost)
+      },
+      fanOut: caller.options.stages.fanOut,
     })
-    const epoch = before === undefined ? 0 : before.epoch + 1
-    const current: EpochState = { topic, isWholeTopic, epoch, flow, follower, positions: new Map(starts) }
-    this.#current = current
-    return current
   }
 
-  #encode(current: EpochState, chunk: Chunk): readonly Buffer[] {
-    const { positions, topic, epoch } = current
-    addNewPartitions(current)
-    const next = positions.get(chunk.partition) ?? 0
-    invariant(chunk.fromOffset === next, 'Records of a partition are sent without gap or repetition.')
-    positions.set(chunk.partition, chunk.nextOffset)
-    const { sid, encode } = this.#options
-    return encode(chunk, { topicName: topic.name, sid, epoch, cursor: cursorOf(current) })
+  #sendReset({ positions, cursor }: TopicSubscription, lost: number): void {
+    const { sid } = this.#frame
+    const resumeFrom = positionList(positions)
+    this.#link.send({
+      type: 'reset',
+      sid,
+      epoch: this.#epoch,
+      reason: 'offset-trimmed',
+      lost,
+      resumeFrom,
+      cursor,
+    })
+  }
+}
+
+export class GroupInSession extends GroupSubscription implements SessionSubscription {
+  readonly #link: SessionLink
+  readonly #frame: SubscribeFrame
+  readonly #fail: Fail
+
+  constructor(link: SessionLink, frame: SubscribeFrame, fail: Fail, pings: Pings) {
+    const { sid, topic: topicName, credit, group } = frame
+    const socket = new GroupSocket(link.connection, pings, {
+      recordsPerPing: RECORDS_PER_PING,
+      encode: (records, lease) => link.codec.groupRecords(records, { topicName, sid, lease }),
+      report: (event) => link.send(memberFrame(sid, event)),
+      fail,
+    })
+    super(link.caller, socket, { credit, isAutoAck: group?.ack === 'auto' })
+    this.#link = link
+    this.#frame = frame
+    this.#fail = fail
   }
 
-  async #run(current: EpochState): Promise<void> {
+  /** Errors: 'draining', 'invalid-field', and those of `findGroupTarget` and `join`. */
+  async start(): Promise<void> {
+    const { caller } = this.#link
+    const { id, sid, topic, from, group } = this.#frame
+    if (caller.service.closing.aborted) throw draining()
+    const excluded = (['cursor', 'partitions'] as const).find((field) => this.#frame[field] !== undefined)
+    if (excluded !== undefined) {
+      const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
+      throw fieldError(
+        'invalid-field',
+        `/${excluded}`,
+        `The frame has both \`group\` and \`${excluded}\`.`,
+        hint,
+      )
+    }
+    const target = await findGroupTarget(caller, { ...group, topic, group: group!.name, from })
+    const { mode, group: ref, terms } = target
+    const about = {
+      leaseMs: terms.leaseMs,
+      timeoutMs: terms.timeoutMs ?? undefined,
+      groupId: fullGroupId(ref, ref.id),
+      topicId: topicIdentity(caller, ref.topic),
+    }
+    await this.join(target, (member) =>
+      this.#link.send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, ...about }),
+    )
+  }
+
+  seeker(): SynodError {
+    return new SynodError('invalid-field', `The subscription '${this.#frame.sid}' belongs to a group.`, {
+      hint: 'Move the whole group with POST /v1/topics/{topic}/groups/{group}/seek.',
+    })
+  }
+
+  /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
+  async toGroup(frame: GroupFrame, frameBytes: number): Promise<void> {
+    const { sid } = frame
+    if (this.mode === undefined)
+      throw new SynodError('not-found', `The subscription '${sid}' is not active.`, {
+        hint: 'Send this frame after `subscribed` and before `unsubscribe`.',
+      })
+    if (frame.type === 'drain') return this.drain()
+    if (frame.type === 'pause') return this.pause(frame.partitions)
+    const ack = readAck(frame, this.mode)
+    let claim: Claim | undefined
     try {
-      await current.flow.run()
+      claim = this.#link.caller.account.take('bodies', frameBytes + ACK_OVERHEAD_BYTES)
+      const { lost, leaseMs } = await this.ack(ack)
+      if (frame.type === 'ack' && frame.id !== undefined)
+        this.#link.send({
+          type: 'acked',
+          id: frame.id,
+          sid,
+          lost: [...new Set(lost.map(recordIdText))],
+          leaseMs,
+        })
     } catch (error) {
-      if (this.#isStopped || this.#current !== current) return
-      const logStart = trimmedTo(error)
-      if (logStart === undefined) this.#options.onFailed(error)
-      else this.#resumeAfterTrim(current, logStart, error)
+      // If the ack named a failed record, the client's next position would skip it.
+      if (hasCode(error, 'overloaded')) this.#fail(error)
+      throw error
+    } finally {
+      claim?.release()
     }
   }
 
-  /**
-   * Reports how many records were trimmed before delivery, and continues at the new log start. The other partitions are
-   * not resolved again, so one that is briefly without a leader cannot fail the subscription.
-   */
-  #resumeAfterTrim(current: EpochState, logStart: number, loss: unknown): void {
-    addNewPartitions(current)
-    const { positions, follower, isWholeTopic } = current
-    const partition = follower.failedPartition
-    const lost = partition === undefined ? 0 : logStart - (positions.get(partition) ?? 0)
-    // Restarting without progress would loop forever.
-    if (partition === undefined || lost <= 0) return this.#options.onFailed(loss)
-    const starts = new Map(positions).set(partition, logStart)
-    const next = this.#enter({ topic: follower.topic, isWholeTopic, starts, lostCount: lost })
-    this.#sendReset(next, lost)
-    void this.#run(next)
-  }
-
-  #sendReset(current: EpochState, lost: number): void {
-    const { sid, send } = this.#options
-    send({
-      type: 'reset',
-      sid,
-      epoch: current.epoch,
-      reason: 'offset-trimmed',
-      lost,
-      resumeFrom: positionsOf(current.positions),
-      cursor: cursorOf(current),
-    })
+  /** Groups take no new work from a broker that is shutting down. */
+  announceClose(): void {
+    this.stop()
   }
 }
 
-/** Adds all new partitions at offset 0, because a cursor of a whole topic must have no gaps. */
-function addNewPartitions({ isWholeTopic, follower, positions }: EpochState): void {
-  const count = isWholeTopic ? follower.topic.partitions.length : 0
-  for (let added = positions.size; added < count; added++) positions.set(added, 0)
+function memberFrame(sid: string, event: MemberEvent): ServerFrame {
+  if (event.type !== 'reset') return Object.assign({ type: event.type, sid }, event)
+  const { type, ...loss } = event
+  return { type, sid, epoch: 0, reason: 'offset-trimmed', ...loss }
 }
 
-function positionsOf(positions: ReadonlyMap<number, number>): { partition: number; nextOffset: number }[] {
-  return [...positions].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+const OTHER_MODES_FIELDS = {
+  ordered: ['delivery', 'done'],
+  queue: ['positions', 'partitions', 'fence'],
+} as const
+
+const HINTS = {
+  ordered:
+    'Commit a position, such as "positions":[{"partition":0,"nextOffset":18}]. The broker renews the lease.',
+  queue: 'Name records in `done`, `failed` or `released` of an `ack`, such as "done":["0@17"].',
+} as const
+
+/** Error: 'invalid-field' if the frame uses a field of the other mode. */
+function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode): WorkerAck {
+  const fields: Readonly<Record<string, unknown>> = frame
+  const wrong = OTHER_MODES_FIELDS[mode].find((field) => isUsed(fields[field]))
+  if (wrong !== undefined)
+    throw fieldError(
+      'invalid-field',
+      `/${wrong}`,
+      `A group in ${mode} mode does not accept '${wrong}'.`,
+      HINTS[mode],
+    )
+  if (frame.type === 'release') return { release: frame.partitions }
+  const { positions, delivery, extend, fence, delayMs = RELEASE_DELAY_MS } = frame
+  const released = frame.released?.map(parseRecordId)
+  const failed = frame.failed?.map(parseFailure)
+  if (mode === 'queue')
+    return { delivery, extend, done: frame.done?.map(parseRecordId), failed, released, delayMs }
+  if (released === undefined) return { positions, extend, failed }
+  const postponed = released.map((record) => ({ ...record, fence, delayMs, isReleased: true }))
+  return { positions, extend, failed: [...(failed ?? []), ...postponed] }
 }
 
-function cursorOf({ topic, isWholeTopic, positions }: EpochState): string {
-  return encodeCursor({ topicId: topic.id, isWholeTopic, positions, firstPartition: 0 })
+/** Generated clients write an empty list or `false` for a field that is not set. */
+function isUsed(value: unknown): boolean {
+  return Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false
 }
 
-/** Where a subscription begins. */
-export interface SessionStart {
-  readonly topic: Topic
-  readonly isWholeTopic: boolean
-  readonly starts: ReadonlyMap<number, number>
-  /** Records after the cursor that have been trimmed. */
-  readonly lostCount: number
-}
+/** The socket's backpressure paces a feed, so it needs no credit. */
+export class FeedInSession implements SessionSubscription {
+  readonly #link: SessionLink
+  readonly #frame: ClientFrameOf<'watch'>
+  readonly #fail: Fail
+  readonly #stop = new AbortController()
 
-export interface StartRequest {
-  readonly topicName: string
-  readonly partitions: readonly number[] | undefined
-  readonly from: string | undefined
-  readonly cursor: string | undefined
-}
+  constructor(link: SessionLink, frame: ClientFrameOf<'watch'>, fail: Fail) {
+    this.#link = link
+    this.#frame = frame
+    this.#fail = fail
+  }
 
-/**
- * Finds the topic and the first offset of each partition. A trimmed explicit offset is an error. A trimmed cursor is
- * not: the reader learns how many records it lost, and continues. Errors: those of `findTarget` and `resolvePlan`.
- */
-export async function findStart(
-  context: LookupContext & Pick<RequestContext, 'meter'>,
-  timers: Timers,
-  request: StartRequest,
-): Promise<SessionStart> {
-  const { cursor, from } = request
-  if (cursor !== undefined && from !== undefined)
-    throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
-      hint: 'Give one of the two.',
+  start(): Promise<void> {
+    const { caller, connection, codec } = this.#link
+    const { signal } = this.#stop
+    const frame = this.#frame
+    let id: string | undefined = frame.id
+    return new Promise((resolve, reject) => {
+      const sink: FeedSink = {
+        room: () => (connection.isOpen ? connection.recordRoom() : undefined),
+        write: (events, cursor) => {
+          if (!connection.isOpen) return this.stop()
+          const copies = events.map((event) => ({ ...event }))
+          connection.writeRecords([
+            codec.frame({ type: 'events', id, sid: frame.sid, events: copies, cursor }),
+          ])
+          id = undefined
+          resolve()
+        },
+      }
+      pumpFeed(FEEDS[frame.feed].open(caller, frame, signal), sink, signal).then(resolve, (error: unknown) =>
+        id === undefined ? this.#fail(error) : reject(error),
+      )
     })
-  const target = await findTarget(context, {
-    topicName: request.topicName,
-    partition: undefined,
-    partitions: request.partitions,
-    from: cursor === undefined ? from : `${CURSOR_PREFIX}${cursor}`,
-    fallback: 'latest',
-  })
-  const { topic, isWholeTopic } = target
-  const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true
-  const found = canLose
-    ? await resolveCursor(context, target, timers)
-    : { starts: await resolvePlan(context, target, timers), lostCount: 0 }
-  return { topic, isWholeTopic, ...found }
+  }
+
+  state(): undefined {
+    return undefined
+  }
+
+  grant(): void {}
+
+  seeker(): SynodError {
+    return new SynodError('invalid-field', `The subscription '${this.#frame.sid}' is a feed.`, {
+      hint: 'Send `unsubscribe`, and then `watch` with `after`.',
+    })
+  }
+
+  stop(): void {
+    this.#stop.abort()
+  }
 }

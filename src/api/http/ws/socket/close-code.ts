@@ -44,11 +44,6 @@ export function findsNoQuorum(error: unknown): boolean {
   return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }
 
-/** Only the calls to its group can fail a subscription this way, and they are all safe to repeat. */
-export function isUnconfirmed(error: unknown): boolean {
-  return error instanceof SynodError && error.code === 'outcome-unknown'
-}
-
 /** The close code for a simple subscription that failed, or for a session that lost its credentials. */
 export function closeCodeOf(error: unknown): number {
   if (!(error instanceof SynodError)) return CLOSE_CODE.FAILED
@@ -59,6 +54,6 @@ export function closeCodeOf(error: unknown): number {
   if (error.code === 'token-expired') return CLOSE_CODE.EXPIRED
   if (error.code === 'unauthenticated') return CLOSE_CODE.UNAUTHENTICATED
   if (error.code === 'forbidden') return CLOSE_CODE.FORBIDDEN
-  if (error.code === 'internal' || isUnconfirmed(error)) return CLOSE_CODE.FAILED
+  if (error.code === 'internal' || error.isSafeToRetry) return CLOSE_CODE.FAILED
   return ERRORS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
 }

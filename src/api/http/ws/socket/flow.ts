@@ -1,18 +1,21 @@
-import type { StageTime } from '../../../../base/observability/stages.ts'
 import { invariant } from '../../../../base/invariant.ts'
+import type { StageTime } from '../../../../base/observability/stages.ts'
 import type { CommittedBatch } from '../../../../services/log/port/record.ts'
-import type { Chunk, TopicFollower } from '../../../service/read/follower.ts'
+import { creditBytesOf, granted, recordsAllowed, spent, type Credit } from '../../../service/read/credit.ts'
+import type { Chunk } from '../../../service/read/follower.ts'
 import { READER_SCHEDULER } from '../../../service/read/scheduler.ts'
+import type { TopicSubscription } from '../../../service/read/subscription.ts'
 import type { WebSocketConnection } from './connection.ts'
-import { creditBytesOf, granted, recordsAllowed, spent, type Credit, type CreditGrant } from '../../../service/read/credit.ts'
 
 export interface FlowOptions {
-  readonly follower: TopicFollower
+  readonly subscription: Pick<TopicSubscription, 'next' | 'stop'>
   readonly connection: WebSocketConnection
   /** The initial credit. If undefined, only the socket limits the flow. */
   readonly credit: Credit | undefined
   /** Encodes records as complete frames. Called once for each chunk that is sent, in order. */
   readonly encode: (chunk: Chunk) => readonly Buffer[]
+  /** Lets the subscription go on after it has failed, or rethrows the error. */
+  readonly recover?: (error: unknown) => void
   /** Records the time spent on scheduling and encoding. */
   readonly fanOut: StageTime
 }
@@ -38,18 +41,25 @@ export class Flow {
     return this.#credit
   }
 
-  grant(grant: CreditGrant): void {
+  grant(grant: Credit): void {
     invariant(this.#credit !== undefined, 'Only a flow with credit receives grants.')
     this.#credit = granted(this.#credit, grant)
     this.#wakeUp()
   }
 
-  /** Sends until it is stopped, the socket closes or the follower ends. Rejects with the follower's error. */
+  /** Sends until it is stopped, the socket closes or the subscription ends. Rejects with its error. */
   async run(): Promise<void> {
-    const { follower } = this.#options
+    const { subscription, recover } = this.#options
     try {
       for (;;) {
-        const chunk = await follower.next()
+        let chunk: Chunk | undefined
+        try {
+          chunk = await subscription.next()
+        } catch (error) {
+          if (recover === undefined) throw error
+          recover(error)
+          continue
+        }
         if (chunk === undefined) return
         for (let rest: Chunk | undefined = chunk; rest !== undefined;) {
           const part: Chunk | undefined = await this.#allowed(rest)
@@ -64,7 +74,7 @@ export class Flow {
 
   stop(): void {
     this.#isStopped = true
-    this.#options.follower.stop()
+    this.#options.subscription.stop()
     this.#wakeUp()
   }
 

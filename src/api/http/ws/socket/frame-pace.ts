@@ -1,6 +1,6 @@
 import { FairScheduler } from '../../../../base/pools/fair-scheduler.ts'
 import { SMALL_COST, type Meter } from '../../../../services/access/limits/meter.ts'
-import type { ConnectionAccount } from '../../../service/shared/connection-account.ts'
+import type { ConnectionAccount } from '../../../service/resources/connection-account.ts'
 
 /** What a client frame is charged as. A `small` one only steers work that a request has started. */
 export type FrameCost = 'small' | 'request' | 'produce'

@@ -1,5 +1,5 @@
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
-import { draftBytes } from '../../records/record-draft.ts'
+import { draftBytes } from '../../../service/produce/record-limits.ts'
 import { recordsOf, type Chunk } from '../../../service/read/follower.ts'
 
 /** The largest message that the broker sends. One record of 1 MiB fits even if JSON escapes each of its bytes. */

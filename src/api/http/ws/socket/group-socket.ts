@@ -1,13 +1,96 @@
 import type { Timers } from '../../../../base/time/clock.ts'
 import { Ticker } from '../../../../base/time/ticker.ts'
+import { SMALL_COST } from '../../../../services/access/limits/meter.ts'
+import {
+  idOf,
+  type GroupRecord,
+  type MemberEvent,
+  type RecordLease,
+  type WorkerLink,
+} from '../../../service/groups/worker.ts'
 import type { WebSocketConnection } from './connection.ts'
+import { frameSizedSlices } from './frame-size.ts'
 import { pingFrame } from './frame.ts'
 
 const PINGS_PER_LEASE = 6
 /** A lease can last hours, but a client that was briefly silent should not wait that long for records. */
 const INTERVAL_MS_MAX = 15_000
 
-export interface LeaseHolder {
+/** Everything that differs between a session and a simple WebSocket. */
+export interface GroupOutput extends Pick<WorkerLink, 'report' | 'fail'> {
+  /** With automatic acks, a ping follows this many records, so that a slow reader keeps showing progress. */
+  readonly recordsPerPing: number
+  /** Encodes records of one partition as complete frames. */
+  readonly encode: (records: readonly GroupRecord[], lease: RecordLease) => readonly Buffer[]
+}
+
+/** Carries one group subscription over a WebSocket. */
+export class GroupSocket implements WorkerLink, LeaseHolder {
+  leaseMs = Infinity
+  tick: () => void = () => {}
+  readonly #connection: WebSocketConnection
+  readonly #pings: Pings
+  readonly #output: GroupOutput
+
+  constructor(connection: WebSocketConnection, pings: Pings, output: GroupOutput) {
+    this.#connection = connection
+    this.#pings = pings
+    this.#output = output
+  }
+
+  get isOpen(): boolean {
+    return this.#connection.isOpen
+  }
+
+  get silentMs(): number {
+    return this.#pings.silentMs
+  }
+
+  room(): Promise<void> | undefined {
+    return this.#connection.recordRoom()
+  }
+
+  /**
+   * Pings sit between the records. With one ping behind 1,000 records, a slow reader whose library replies only when the
+   * application has read up to the ping would lose its lease and start over forever.
+   */
+  send(...[records, lease, onReceived]: Parameters<WorkerLink['send']>): void {
+    const { encode, recordsPerPing } = this.#output
+    // A client may acknowledge each record, and return its credit.
+    this.#connection.pace.expect(2 * records.length)
+    for (const slice of frameSizedSlices(records, onReceived === undefined ? Infinity : recordsPerPing)) {
+      this.#connection.writeRecords(encode(slice, lease))
+      // Only the ids wait for the pong, because the records would keep their batches in memory.
+      if (onReceived !== undefined)
+        this.#pings.requestReceipt(this, onReceived.bind(undefined, slice.map(idOf)))
+    }
+  }
+
+  report(event: MemberEvent): void {
+    this.#output.report(event)
+  }
+
+  keepAlive(leaseMs: number, tick: () => void): void {
+    this.leaseMs = leaseMs
+    this.tick = tick
+    this.#pings.watch(this)
+  }
+
+  payWrite(): void {
+    this.#connection.pace.pay(SMALL_COST)
+  }
+
+  fail(error: unknown): void {
+    this.#output.fail(error)
+  }
+
+  release(): void {
+    this.#pings.unwatch(this)
+    this.#pings.cancelReceipts(this)
+  }
+}
+
+interface LeaseHolder {
   readonly leaseMs: number
   tick(): void
 }

@@ -1,9 +1,8 @@
 import { SynodError } from '../../../../base/errors.ts'
 import type { Timers } from '../../../../base/time/clock.ts'
 import { Ticker } from '../../../../base/time/ticker.ts'
-import { draining } from '../../problem.ts'
+import { draining } from '../../../service/service.ts'
 import { CLOSE_CODE } from './close-code.ts'
-import type { ServedSocket } from '../simple-session.ts'
 
 const HANDSHAKE_MS_MAX = 5_000
 const SWEEP_MS = 5_000
@@ -11,6 +10,18 @@ const SWEEP_MS = 5_000
 const GOAWAY_MS = 1_000
 /** How long clients have to answer the close frame when this broker stops. */
 const CLOSE_MS_MAX = 2_000
+
+/** The server's view of an open socket. */
+export interface ServedSocket {
+  /** Serves until the socket is closed and its groups have been left. Never rejects. */
+  run(): Promise<void>
+  /** Checks timeouts and sends keepalives. Called every few seconds. */
+  sweep(nowMs: number): void
+  /** Sends `goaway`. Returns false if the protocol has no such frame or the socket is closing. */
+  announceClose(closeInMs: number): boolean
+  close(code: number, reason: string): void
+  terminate(): void
+}
 
 /** A gateway's open WebSockets and pending handshakes: their timeouts, and their end when the broker stops. */
 export class Subscribers {

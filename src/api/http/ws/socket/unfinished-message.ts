@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { Claim } from '../../../../base/pools/pool.ts'
-import type { ConnectionAccount } from '../../../service/shared/connection-account.ts'
+import type { ConnectionAccount } from '../../../service/resources/connection-account.ts'
 import type { FrameReader } from './frame-reader.ts'
 
 /** The memory of a buffered socket read besides its content. */

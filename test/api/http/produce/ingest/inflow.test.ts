@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 
-import { INGEST_RECORDS_MAX } from '../../../../../src/api/http/ingest/ingest-request.ts'
+import { INGEST_RECORDS_MAX } from '../../../../../src/api/service/produce/ingest.ts'
 import { eventually } from '../../../../support/eventually.ts'
 import { tempDir } from '../../../../support/temp-dir.ts'
 import { gate } from '../../support/test-ports.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { MEMORY_BYTES_MIN, memoryShares } from '../../../../src/broker/config/memory.ts'
-import { Admission } from '../../../../src/api/service/shared/admission.ts'
+import { Admission } from '../../../../src/api/service/resources/admission.ts'
 
 const A = { group: 'a', caller: 'a' }
 const OVERLOADED = { code: 'overloaded', retryAfterMs: 1_000 }

@@ -13,7 +13,7 @@ const SAME_GROUP_WEIGHT = 2 / 3
 /** Lower, so that a group with any number of callers, such as the anonymous ones, leaves a tenth of the limit to others. */
 const OTHER_GROUPS_WEIGHT = 3 / 5
 
-type Caller = Pick<Holder, 'group' | 'caller'>
+type Writer = Pick<Holder, 'group' | 'caller'>
 
 /**
  * Admission control for writes: limits the bytes that are waiting to be stored. Excess requests are rejected before
@@ -38,7 +38,7 @@ export class Admission {
   }
 
   /** A request larger than the limit is admitted if it is the only one. Errors: 'overloaded'. */
-  check({ group, caller }: Caller, byteCount: number): void {
+  check({ group, caller }: Writer, byteCount: number): void {
     const strictBytesMax = this.#bytesMax * STRICT_SHARE
     if (this.#bytes === 0 || this.#bytes + byteCount <= strictBytesMax) return
     const ownBytes = this.#bytesByCaller.get(caller) ?? 0
@@ -57,7 +57,7 @@ export class Admission {
   }
 
   /** Returns a function to call when the write has finished. Errors: 'overloaded'. */
-  enter(caller: Caller, byteCount: number): () => void {
+  enter(caller: Writer, byteCount: number): () => void {
     this.check(caller, byteCount)
     this.#add(caller, byteCount)
     this.#count++
@@ -72,7 +72,7 @@ export class Admission {
     return this.#count <= 1
   }
 
-  #add({ group, caller }: Caller, byteCount: number): void {
+  #add({ group, caller }: Writer, byteCount: number): void {
     this.#bytes += byteCount
     addTo(this.#bytesByCaller, caller, byteCount)
     addTo(this.#bytesByGroup, group, byteCount)

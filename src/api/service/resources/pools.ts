@@ -1,11 +1,11 @@
 import { Pool, type PoolOptions } from '../../../base/pools/pool.ts'
 import { WorkQueue } from '../../../base/pools/work-queue.ts'
-import type { DEFAULT_GATEWAY_OPTIONS } from '../../http/options.ts'
+import type { ServiceOptions } from '../options.ts'
 
-/** What the clients of one gateway share. docs/threats.md lists every pool of a broker. */
+/** What the clients of one broker share. docs/threats.md lists every pool of a broker. */
 export type Pools = ReturnType<typeof createPools>
 
-export function createPools(options: typeof DEFAULT_GATEWAY_OPTIONS) {
+export function createPools(options: ServiceOptions) {
   const pool = (name: string, capacity: number, unit: string, loser: PoolOptions['loser']): Pool =>
     new Pool({ name, capacity, unit, loser })
   return {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../../src/api/http/options.ts'
-import { createPools } from '../../../../src/api/service/shared/pools.ts'
+import { createPools } from '../../../../src/api/service/resources/pools.ts'
 import { upTo } from '../../../support/lists.ts'
 import { accountOf } from '../../http/support/accounts.ts'
 

@@ -1,0 +1,276 @@
+import { SynodError } from '../../base/errors.ts'
+import { Meter } from '../../services/access/limits/meter.ts'
+import { ANONYMOUS, isStranger, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
+import {
+  authorize,
+  refusal,
+  requireCredentials,
+  type Requirement,
+  type Target,
+} from '../../services/access/requirements.ts'
+import type { Log } from '../../services/log/port/log.ts'
+import type { ServiceOptions } from './options.ts'
+import type { Ports } from './ports.ts'
+import { draining, type ApiService } from './service.ts'
+import type { ConnectionAccount } from './resources/connection-account.ts'
+
+/**
+ * What an operation asks of its caller: a requirement, or one of these:
+ * - `public`: nothing. Wrong credentials are ignored.
+ * - `anyone`: nothing, but credentials must be valid if there are any.
+ * - `credentials`: valid credentials with any grants.
+ */
+export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials'
+
+/** A rule, and the names that it applies to. */
+export interface Need extends Target {
+  /** `known`: valid credentials, or any grant for anonymous callers. An open connection needs that much. */
+  readonly rule: AccessRule | 'known'
+}
+
+/** What a protocol knows about a request or a connection before it has looked at the credentials. */
+export interface Arrival {
+  readonly requestId: string
+  /** What the request addresses. It appears in errors and in the audit log. */
+  readonly path: string
+  /** The name under which the client reached this broker, for commands in hints. */
+  readonly host: string
+  /** The client's IP address. */
+  readonly address: string
+  /** The address of the socket. It differs from `address` behind a trusted proxy. */
+  readonly peer: string
+  readonly account: ConnectionAccount
+}
+
+/** Work that outlives the check at its start. */
+export interface Watcher {
+  /** The caller has lost its right. From this call on, the work must neither send nor accept a record. */
+  end(error: unknown): void
+  /** The caller's credentials expire soon. */
+  expiring?(inMs: number): void
+}
+
+/** Ends a wait. Call `release` when the wait is over. */
+export interface Interrupt {
+  readonly signal: AbortSignal
+  release(): void
+}
+
+/** The client disconnected, so it needs no response. */
+export class ClientGone extends Error {
+  override readonly name = 'ClientGone'
+}
+
+/**
+ * The sender of one request, or the owner of one connection: who it is, what it may do, and what it is charged to. Every
+ * operation of the service takes one. It has no rights of its own until `admit` has identified it.
+ */
+export class Caller implements Arrival {
+  readonly service: ApiService
+  readonly requestId: string
+  readonly path: string
+  readonly host: string
+  readonly address: string
+  readonly peer: string
+  readonly account: ConnectionAccount
+  readonly meter: Meter
+  /** Names the request in the audit log and in metrics. */
+  operationId = ''
+  /** Present if the request is a change. The audit log records what its handler adds. */
+  changes: Map<string, unknown> | undefined
+  #principal = UNKNOWN_CALLER
+  /** `LongRequests.changeCount` when the principal was resolved. */
+  #changeCount = -1
+  /** The latest need that this principal has met. */
+  #granted: Need | undefined
+  #watchers: Map<Watcher, Need> | undefined
+  #unregister: (() => void) | undefined
+  #log: Log | undefined
+
+  constructor(service: ApiService, arrival: Arrival) {
+    this.service = service
+    this.requestId = arrival.requestId
+    this.path = arrival.path
+    this.host = arrival.host
+    this.address = arrival.address
+    this.peer = arrival.peer
+    this.account = arrival.account
+    this.meter = new Meter(service.usage, UNKNOWN_CALLER, arrival.address)
+  }
+
+  /** The caller's rights as of the latest check. */
+  get principal(): Principal {
+    return this.#principal
+  }
+
+  get ports(): Ports {
+    return this.service.ports
+  }
+
+  get options(): ServiceOptions {
+    return this.service.options
+  }
+
+  /** A probe takes turns apart from the other requests of its address, because a proxy sends both. */
+  get isProbe(): boolean {
+    return false
+  }
+
+  /** The log on behalf of this caller, whose share it uses at the disk and for calls to other brokers. */
+  get log(): Log {
+    const { ports, meter } = this
+    return (this.#log ??= {
+      append: (request) => ports.log.append({ ...request, holder: meter.holder }),
+      read: (request) => ports.log.read({ ...request, holder: meter.holder }),
+      resolve: (topic, partition, position, freshness) =>
+        ports.log.resolve(topic, partition, position, freshness, meter.holder),
+      leaderOf: (topic, partition) => ports.log.leaderOf(topic, partition),
+    })
+  }
+
+  /** Takes on a principal that was just identified, if it meets the need. Errors: 'unauthenticated', 'forbidden'. */
+  become(principal: Principal, need: Need): void {
+    checkNeed(principal, need)
+    this.#setPrincipal(principal)
+    this.account.identify(this.meter.holder)
+    // A starting broker serves public requests before it can count changes.
+    if (need.rule === 'public') return
+    this.#changeCount = this.service.longRequests.changeCount
+    this.#granted = need
+  }
+
+  /**
+   * Gives an open connection new credentials, and ends the work that they do not allow. An error leaves the caller as it was.
+   * Errors: 'forbidden' for another key or subject, and those of `authorizeAgain`.
+   */
+  renew(identified: Principal): void {
+    const before = this.#principal
+    const isSame = before.id === identified.id && subjectOf(before) === subjectOf(identified)
+    if (before.id !== ANONYMOUS && !isSame)
+      throw new SynodError('forbidden', `The session belongs to '${before.name}', and cannot change hands.`, {
+        hint: 'Renew it with credentials of the same key and subject, or open another session.',
+      })
+    this.become(this.ports.access.resolve(identified.identity), { rule: 'known' })
+    if (this.#unregister === undefined) return
+    this.#register()
+    this.#review()
+  }
+
+  /**
+   * Checks a need. While no credentials change, repeating a check costs four comparisons, so it does not notice expiry.
+   * Errors: those of `authorizeAgain`.
+   */
+  authorize(need: Need): void {
+    if (this.#changeCount !== this.service.longRequests.changeCount) return this.authorizeAgain(need)
+    const granted = this.#granted
+    if (granted?.rule === need.rule && granted.topic === need.topic && granted.group === need.group) return
+    checkNeed(this.#principal, need)
+    this.#granted = need
+  }
+
+  /** Like `authorize`, after a wait in which the credentials may have expired. Errors: 'unauthenticated', 'token-expired', 'forbidden'. */
+  authorizeAgain(need: Need): void {
+    this.#resolve()
+    checkNeed(this.#principal, need)
+    this.#granted = need
+  }
+
+  /**
+   * Checks a need now and after each change of credentials, before the broker confirms that change. Watchers end in the order
+   * of these calls. Returns a function that stops watching. Errors: those of `authorizeAgain`.
+   */
+  watch(need: Need, watcher: Watcher): () => void {
+    this.authorizeAgain(need)
+    ;(this.#watchers ??= new Map()).set(watcher, need)
+    if (this.#unregister === undefined) this.#register()
+    return () => this.#unwatch(watcher)
+  }
+
+  /**
+   * For a wait. The signal aborts when the caller loses its right or the broker shuts down, with the error for the client as its
+   * reason, and when `left` aborts. Errors: those of `authorizeAgain`.
+   */
+  interrupt(need: Need, left?: AbortSignal): Interrupt {
+    const { closing } = this.service
+    const ended = new AbortController()
+    const unwatch = this.watch(need, { end: (error) => ended.abort(error) })
+    const drain = (): void => ended.abort(draining())
+    const leave = (): void => ended.abort(left?.reason)
+    if (closing.aborted) drain()
+    else if (left?.aborted === true) leave()
+    closing.addEventListener('abort', drain)
+    left?.addEventListener('abort', leave)
+    const release = (): void => {
+      unwatch()
+      closing.removeEventListener('abort', drain)
+      left?.removeEventListener('abort', leave)
+    }
+    return { signal: ended.signal, release }
+  }
+
+  #resolve(): void {
+    const { ports, longRequests } = this.service
+    this.#setPrincipal(ports.access.resolve(this.#principal.identity))
+    this.#changeCount = longRequests.changeCount
+  }
+
+  #setPrincipal(principal: Principal): void {
+    if (principal === this.#principal) return
+    this.#principal = this.meter.principal = principal
+    this.#granted = undefined
+  }
+
+  #register(): void {
+    this.#unregister?.()
+    this.#unregister = this.service.longRequests.add(this.#principal, {
+      review: () => this.#review(),
+      expiring: (inMs) => {
+        for (const watcher of this.#watchers!.keys()) watcher.expiring?.(inMs)
+      },
+    })
+  }
+
+  #unwatch(watcher: Watcher): void {
+    if (this.#watchers?.delete(watcher) !== true || this.#watchers.size > 0) return
+    this.#unregister?.()
+    this.#unregister = undefined
+  }
+
+  #review(): Principal {
+    let isResolved = false
+    for (const [watcher, need] of this.#watchers!) {
+      try {
+        if (!isResolved) this.#resolve()
+        isResolved = true
+        checkNeed(this.#principal, need)
+      } catch (error) {
+        this.#unwatch(watcher)
+        watcher.end(error)
+      }
+    }
+    return this.#principal
+  }
+}
+
+function checkNeed(principal: Principal, need: Need): void {
+  const { rule } = need
+  if (rule === 'credentials') requireCredentials(principal)
+  else if (rule === 'known') {
+    if (isStranger(principal)) throw refusal(principal, [])
+  } else if (rule !== 'anyone' && rule !== 'public') authorize(principal, rule, need)
+}
+
+function subjectOf({ identity }: Principal): string | undefined {
+  return 'subject' in identity ? identity.subject : undefined
+}
+
+/**
+ * The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. A client
+ * that came through the proxy of the public URL needs its path too.
+ */
+export function hintUrl({ ports: { cluster }, host }: Pick<Caller, 'ports' | 'host'>): string {
+  const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl
+  const isPublic =
+    publicUrl?.startsWith('https:') === true || publicUrl?.startsWith(`http://${host}/`) === true
+  return isPublic ? publicUrl : `http://${host}`
+}

@@ -1,0 +1,149 @@
+import { isUtf8 } from 'node:buffer'
+
+import { hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { AppendReceipt } from '../../../services/log/port/log.ts'
+import type { RecordDraft } from '../../../services/log/port/record.ts'
+import type { Caller, Need } from '../caller.ts'
+import { findOrCreateTopic } from '../topics.ts'
+import { allowsGaps, type AppendOptions, type AppendPlan, type PlanPart } from './plan.ts'
+import { isHeaderText } from './record-limits.ts'
+
+/** How long the service waits beyond the log's own timeout. */
+const DEADLINE_GRACE_MS = 1_000
+
+/** What became of one part of a plan. Without a receipt, the error says whether the records may be stored anyway. */
+export type PartOutcome =
+  | { readonly part: PlanPart; readonly receipt: AppendReceipt }
+  | { readonly part: PlanPart; readonly receipt: undefined; readonly error: unknown }
+
+/** Where one record is stored. */
+export interface RecordReceipt {
+  readonly partition: number
+  /** Undefined for a duplicate whose offset is no longer known. */
+  readonly offset: number | undefined
+  readonly timestampMs: number
+  readonly duplicate: boolean
+}
+
+/** Lets a protocol reject a write before it reads the bytes. `Write` checks again. Errors: 'overloaded'. */
+export function checkWriteRoom({ service, meter }: Caller, byteCount: number): void {
+  service.admission.check(meter.writer, byteCount)
+}
+
+/**
+ * One request to store records. Create it before the records are parsed, because under overload rejecting must be much cheaper
+ * than storing. Then find its topic, `planAppend`, and `append`. Always call `end`.
+ */
+export class Write {
+  readonly #caller: Caller
+  readonly #need: Need & { readonly topic: string }
+  readonly #leave: () => void
+
+  /** `byteCount` is the size of the request. Errors: 'overloaded', and those of `Caller.authorize`. */
+  constructor(caller: Caller, topicName: string, byteCount: number) {
+    this.#caller = caller
+    this.#need = { rule: 'produce', topic: topicName }
+    caller.authorize(this.#need)
+    this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+  }
+
+  /** Errors: those of `findOrCreateTopic`. */
+  findTopic(): Promise<Topic> {
+    return findOrCreateTopic(this.#caller, this.#need.topic)
+  }
+
+  /** Resolves with one outcome for each part, in order. Errors: those of `Caller.authorize`. */
+  append(plan: AppendPlan): Promise<readonly PartOutcome[]> {
+    this.#caller.meter.payPartitions(plan.parts.length)
+    return appendParts(this.#caller, plan)
+  }
+
+  end(): void {
+    this.#leave()
+  }
+}
+
+/**
+ * Appends to all partitions concurrently, without admission. A part fails as `Log.append` does, and with 'outcome-unknown' if the
+ * log misses its own timeout. Errors: those of `Caller.authorize`, because finding the topic may have taken a while.
+ */
+export function appendParts(
+  caller: Caller,
+  { topic, options, parts }: Omit<AppendPlan, 'isPinned'>,
+): Promise<readonly PartOutcome[]> {
+  return new Promise((resolve) => {
+    caller.authorize({ rule: 'produce', topic: topic.name })
+    const { ports, options: limits, meter } = caller
+    const outcomes: PartOutcome[] = []
+    let pendingCount = parts.length
+    const timeoutMs = limits.produceTimeoutMs + DEADLINE_GRACE_MS
+    const giveUp = (): void => resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs)))
+    // The timer must not keep a stopped broker's process alive.
+    const timer = setTimeout(giveUp, timeoutMs).unref()
+    const startedAtMs = performance.now()
+    const settle = (index: number, outcome: PartOutcome): void => {
+      limits.stages.append(performance.now() - startedAtMs)
+      outcomes[index] = outcome
+      if (--pendingCount > 0) return
+      clearTimeout(timer)
+      resolve(outcomes)
+    }
+    const { idempotency, expectedOffset, acks } = options
+    const { holder } = meter
+    for (let index = 0; index < parts.length; index++) {
+      const part = parts[index]!
+      const { partition } = part
+      const fail = (error: unknown): void => settle(index, failed(part, error))
+      try {
+        const records = draftsAtLevel(ports.cluster.featureLevel() ?? 1, options, part.drafts)
+        ports.log
+          .append({ topic, partition, records, idempotency, expectedOffset, acks, holder })
+          .then((receipt) => settle(index, { part, receipt }), fail)
+      } catch (error) {
+        fail(error)
+      }
+    }
+  })
+}
+
+/** The receipt of the record at `index` in a part. */
+export function receiptOf(
+  { partition, drafts }: Pick<PlanPart, 'partition' | 'drafts'>,
+  { baseOffset, appendedAtMs, duplicate }: AppendReceipt,
+  index: number,
+): RecordReceipt {
+  const offset = baseOffset === undefined ? undefined : baseOffset + index
+  return { partition, offset, timestampMs: drafts[index]!.timestampMs ?? appendedAtMs, duplicate }
+}
+
+/**
+ * Brokers at feature level 1 know no gaps, cannot return binary keys and headers intact, and would compute a different
+ * `contentChecksum` for header names with capitals. Errors: 'upgrade-unfinished'.
+ */
+function draftsAtLevel(
+  level: number,
+  options: AppendOptions,
+  drafts: readonly RecordDraft[],
+): readonly RecordDraft[] {
+  if (level >= 2) return drafts
+  if (allowsGaps(options)) requireLevel(level, 2, 'Producer-Gaps')
+  return drafts.map((draft) => {
+    const { key, headers } = draft
+    if ((typeof key === 'object' && !isUtf8(key)) || !headers.every(([, value]) => isHeaderText(value)))
+      requireLevel(level, 2, 'A binary key or header')
+    return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
+  })
+}
+
+function late(part: PlanPart, timeoutMs: number): PartOutcome {
+  const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`
+  return failed(part, new SynodError('outcome-unknown', detail))
+}
+
+function failed(part: PlanPart, error: unknown): PartOutcome {
+  if (!hasCode(error, 'idempotency-key-reused')) return { part, receipt: undefined, error }
+  // A worker whose output is already stored under its key builds its receipt from this fact.
+  const more = { hint: error.hint, facts: { ...error.facts, partition: part.partition } }
+  return { part, receipt: undefined, error: new SynodError(error.code, error.message, more) }
+}

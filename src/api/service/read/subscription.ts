@@ -1,0 +1,154 @@
+import { invariant } from '../../../base/invariant.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Caller } from '../caller.ts'
+import { offsetAfterTrim, UNREADABLE_MS_MAX } from '../log-reads.ts'
+import { encodeCursor } from './cursor.ts'
+import { TopicFollower, type Chunk, type FollowOptions } from './follower.ts'
+import type { StartPlan } from './start-position.ts'
+import { readNeed, resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
+
+export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords'> {
+  /** The offset at which each partition stops. Without it, the subscription follows forever. */
+  readonly ends?: ReadonlyMap<number, number> | undefined
+  /** Fail if no partition is readable for `UNREADABLE_MS_MAX`, for clients that would then try another broker. */
+  readonly givesUp: boolean
+  /** The caller has lost its right, and the subscription has stopped. Records that it returned earlier must not be sent. */
+  readonly onRevoked: (error: unknown) => void
+}
+
+/** Records of one partition that were trimmed before the subscriber got them. */
+export interface Skipped {
+  readonly partition: number
+  readonly fromOffset: number
+  readonly lost: number
+}
+
+/** Follows partitions for one subscriber, and tracks its position. Always call `stop`. */
+export class TopicSubscription {
+  readonly #caller: Caller
+  readonly #options: SubscriptionOptions
+  readonly #isWholeTopic: boolean
+  readonly #positions: Map<number, number>
+  readonly #unwatch: () => void
+  #follower: TopicFollower
+  #isStopped = false
+
+  /** Errors: those of `Caller.authorizeAgain`. */
+  constructor(caller: Caller, { topic, isWholeTopic, positions }: ReadStart, options: SubscriptionOptions) {
+    this.#caller = caller
+    this.#options = options
+    this.#isWholeTopic = isWholeTopic
+    this.#positions = new Map(positions)
+    this.#follower = this.#follow(topic)
+    this.#unwatch = caller.watch(readNeed(topic.name), {
+      end: (error) => {
+        this.stop()
+        options.onRevoked(error)
+      },
+    })
+  }
+
+  get topic(): Topic {
+    return this.#follower.topic
+  }
+
+  /** The next offset of each partition, as far as `advance` has reported. A partition that was added begins at 0. */
+  get positions(): ReadonlyMap<number, number> {
+    const count = this.#isWholeTopic ? this.topic.partitions.length : 0
+    for (let added = 0; this.#positions.size < count; added++)
+      if (!this.#positions.has(added)) this.#positions.set(added, 0)
+    return this.#positions
+  }
+
+  get cursor(): string {
+    const { topic, positions } = this
+    return encodeCursor({ topicId: topic.id, isWholeTopic: this.#isWholeTopic, positions, firstPartition: 0 })
+  }
+
+  /** The high watermark of each partition at its last read. */
+  get highWatermarks(): ReadonlyMap<number, number> {
+    return this.#follower.highWatermarks
+  }
+
+  /** The next records of any partition, or undefined at the end or after `stop`. Errors: see `TopicFollower` and `skipTrimmed`. */
+  next(): Promise<Chunk | undefined> {
+    return this.#follower.next()
+  }
+
+  /** Reports that the subscriber has been sent these records. Only `positions`, `cursor` and `skipTrimmed` depend on it. */
+  advance(partition: number, fromOffset: number, nextOffset: number): void {
+    const expected = this.#positions.get(partition) ?? 0
+    invariant(fromOffset === expected, 'Records of a partition are sent without gap or repetition.')
+    this.#positions.set(partition, nextOffset)
+  }
+
+  /**
+   * Continues at the new start of the log after `next` has failed with 'offset-trimmed', and rethrows any other error. The other
+   * partitions are not resolved again, so one that is briefly without a leader cannot fail the subscription.
+   */
+  skipTrimmed(error: unknown): Skipped {
+    const partition = this.#follower.failedPartition
+    if (partition === undefined || this.#isStopped) throw error
+    const fromOffset = this.#positions.get(partition) ?? 0
+    const logStart = offsetAfterTrim(error, fromOffset)
+    this.advance(partition, fromOffset, logStart)
+    this.#follower = this.#follow(this.topic, this.positions)
+    return { partition, fromOffset, lost: logStart - fromOffset }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#unwatch()
+    this.#follower.stop()
+  }
+
+  #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {
+    const { log, account, ports, options } = this.#caller
+    const { bytesMax, turnRecords, ends, givesUp } = this.#options
+    return new TopicFollower(log, topic, positions, {
+      account,
+      ends,
+      bytesMax,
+      turnRecords,
+      timers: options.timers,
+      retryForMs: givesUp ? UNREADABLE_MS_MAX : undefined,
+      topics: this.#isWholeTopic && ends === undefined ? ports.topics : undefined,
+    })
+  }
+}
+
+/** The current end of each partition, for a subscription that stops there. Errors: those of `resolveStart`. */
+export async function currentEnds(
+  caller: Caller,
+  target: ReadTarget,
+  freshnessOf: FreshnessOf,
+): Promise<ReadonlyMap<number, number>> {
+  const plan: StartPlan = new Map([...target.plan.keys()].map((partition) => [partition, { kind: 'latest' }]))
+  return (await resolveStart(caller, { ...target, plan }, freshnessOf)).positions
+}
+
+/** How far a subscriber is behind, as sums over its partitions. */
+export interface ReadProgress {
+  readonly highWatermark: number
+  /** Records that are known and not yet sent. */
+  readonly lag: number
+}
+
+export function progressOf(
+  positions: Iterable<readonly [partition: number, nextOffset: number]>,
+  highWatermarks: ReadonlyMap<number, number> | undefined,
+): ReadProgress {
+  const sums = { highWatermark: 0, lag: 0 }
+  for (const [partition, nextOffset] of positions) {
+    const known = Math.max(nextOffset, highWatermarks?.get(partition) ?? 0)
+    sums.highWatermark += known
+    sums.lag += known - nextOffset
+  }
+  return sums
+}
+
+export function positionList(
+  positions: ReadonlyMap<number, number>,
+): { partition: number; nextOffset: number }[] {
+  return [...positions].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+}

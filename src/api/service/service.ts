@@ -1,0 +1,70 @@
+import { setMaxListeners } from 'node:events'
+
+import { SynodError } from '../../base/errors.ts'
+import { FairScheduler } from '../../base/pools/fair-scheduler.ts'
+import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
+import type { Topic } from '../../base/topic.ts'
+import { UsageTable } from '../../services/access/limits/usage.ts'
+import type { ServiceOptions } from './options.ts'
+import type { Ports } from './ports.ts'
+import { Admission } from './resources/admission.ts'
+import { LongRequests } from './resources/long-requests.ts'
+import { createPools, createQueues, type Pools } from './resources/pools.ts'
+import { StickyPartitioner } from './resources/sticky-partitioner.ts'
+
+/** About a millisecond of work. */
+const STRANGERS_PER_ITERATION = 4
+/** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
+const REQUESTS_PER_ITERATION = 16
+
+/** The state that all callers of one broker share, whatever their protocol. Each `Caller` refers to it. */
+export class ApiService {
+  readonly ports: Ports
+  readonly options: ServiceOptions
+  readonly usage = new UsageTable(SYSTEM_CLOCK)
+  readonly pools: Pools
+  readonly queues = createQueues()
+  readonly longRequests: LongRequests
+  readonly admission: Admission
+  readonly sticky = new StickyPartitioner(() => this.admission.isIdle)
+  /** The topics that are being created by their first use. */
+  readonly newTopics = new Map<string, Promise<Topic>>()
+  readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
+  readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)
+  readonly #closing = new AbortController()
+
+  constructor(ports: Ports, options: ServiceOptions) {
+    this.ports = ports
+    this.options = options
+    this.pools = createPools(options)
+    this.longRequests = new LongRequests(ports)
+    this.admission = new Admission(options.storingBytesMax)
+    // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
+    setMaxListeners(0, this.#closing.signal)
+  }
+
+  /** Aborts when the broker begins to shut down. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  /** Forgets idle callers' usage, and ends work whose credentials have expired. Call it about once per second. */
+  sweep(): void {
+    this.usage.sweep()
+    this.longRequests.sweep()
+  }
+
+  /** Ends long polls and ingests. Each protocol ends its own subscriptions, because it may have to announce that. */
+  drain(): void {
+    this.#closing.abort()
+  }
+
+  /** Call it when all connections are closed. */
+  close(): void {
+    this.longRequests.close()
+  }
+}
+
+export function draining(): SynodError {
+  return new SynodError('draining', 'This broker is shutting down.')
+}

@@ -1,0 +1,207 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import { encodeCursor } from '../../../src/api/service/read/cursor.ts'
+import { topicId } from '../../../src/base/ids.ts'
+import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
+import { gate } from '../http/support/test-ports.ts'
+import { openScenes, type Scene } from './scene.ts'
+import { READ_WAYS, type ReadWay, type Wanted } from './ways.ts'
+
+interface Case {
+  /** The ways that cannot express this case. */
+  readonly except?: readonly (keyof typeof READ_WAYS)[]
+  run(read: (wanted: Wanted) => ReturnType<ReadWay>, scene: Scene): Promise<void>
+}
+
+/** Stores records in batches of one, so that a trim can end at any of them. */
+async function put({ log, topic }: Scene, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) await log.put(topic, 0, [{ value: 'x' }])
+}
+
+function cursorAt(id: Scene['topic']['id'], offset: number): string {
+  const positions = new Map([[0, offset]])
+  return `cursor:${encodeCursor({ topicId: id, isWholeTopic: true, positions, firstPartition: 0 })}`
+}
+
+/** Each case gets a new topic of one partition, and a key that may read it. */
+const CASES: Readonly<Record<string, Case>> = {
+  'a record comes back with its value, key, headers, content type and time': {
+    async run(read, { log, topic }) {
+      const timestamp = '2026-01-31T12:00:00.500Z'
+      const about = { key: '€ 1', contentType: 'image/png' }
+      const value = Buffer.from([255, 0, 10])
+      const timestampMs = Date.parse(timestamp)
+      await log.put(topic, 0, [{ ...about, form: 'bytes', value, headers: [['trace', 'abc']], timestampMs }])
+      assert.deepEqual((await read({ from: '0' })).records, [
+        {
+          topic: topic.name,
+          partition: 0,
+          offset: 0,
+          timestamp,
+          ...about,
+          base64: '/wAK',
+          headers: { trace: 'abc' },
+        },
+      ])
+    },
+  },
+
+  'a read can begin inside a batch, and continues in order without a gap': {
+    async run(read, { log, topic }) {
+      for (const _ of [1, 2]) await log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+      assert.deepEqual(pluck((await read({ from: '1', count: 5 })).records, 'offset'), [1, 2, 3, 4, 5])
+    },
+  },
+
+  'every form of from is resolved': {
+    except: ['record'],
+    async run(read, scene) {
+      await put(scene, 2)
+      const beforeMs = Date.now()
+      await eventually(() => assert.ok(Date.now() > beforeMs + 1))
+      const time = new Date(beforeMs + 1).toISOString()
+      await put(scene, 3)
+      const forms = { earliest: 0, '0@1': 1, [`time:${time}`]: 2, '-2': 3, [cursorAt(scene.topic.id, 4)]: 4 }
+      for (const [from, offset] of Object.entries(forms))
+        assert.equal((await read({ from })).records[0]?.offset, offset, from)
+      for (const from of ['seven', '1@2']) {
+        const { problem } = await read({ from })
+        assert.equal(problem?.code, 'invalid-offset')
+        assert.match(problem.hint, /earliest/)
+      }
+      assert.equal((await read({ from: 'cursor:abc' })).problem?.code, 'invalid-cursor')
+    },
+  },
+
+  'a trimmed or future offset is an error that says where the log is': {
+    async run(read, scene) {
+      await put(scene, 5)
+      await scene.log.trim(scene.topic, 0, 3)
+      const [trimmed, future] = [(await read({ from: '2' })).problem, (await read({ from: '6' })).problem]
+      assert.deepEqual([trimmed?.code, trimmed?.status, trimmed?.['logStart']], ['offset-trimmed', 410, 3])
+      assert.deepEqual(
+        [future?.code, future?.status, future?.['highWatermark']],
+        ['offset-out-of-range', 416, 5],
+      )
+    },
+  },
+
+  'a trimmed cursor never skips records in silence': {
+    except: ['record'],
+    async run(read, scene) {
+      await put(scene, 5)
+      await scene.log.trim(scene.topic, 0, 3)
+      const { problem, lost, records } = await read({ from: cursorAt(scene.topic.id, 1) })
+      if (problem === undefined) assert.deepEqual([lost, records[0]?.offset], [2, 3])
+      else assert.equal(problem.code, 'offset-trimmed')
+    },
+  },
+
+  'the cursor of another topic is rejected': {
+    // An EventSource cannot choose another cursor, so it gets a reset.
+    except: ['record', 'events'],
+    async run(read) {
+      assert.equal((await read({ from: cursorAt(topicId('other'), 0) })).problem?.code, 'topic-deleted')
+    },
+  },
+
+  'a missing topic is rejected, with a hint': {
+    async run(read, { topic }) {
+      const { problem } = await read({ from: '0', topic: `${topic.name}x` })
+      assert.equal(problem?.code, 'topic-not-found')
+      assert.ok(problem.hint.includes(`Did you mean '${topic.name}'?`), problem.hint)
+    },
+  },
+
+  'a named partition is the only one that is read, and must exist': {
+    except: ['topic page'],
+    async run(read, { ports, log, topic }) {
+      const grown = await ports.topics.change(topic.name, {}, 2)
+      for (const partition of [0, 1, 0, 1]) await log.put(grown, partition, [{ value: 'x' }])
+      assert.deepEqual(
+        pluck((await read({ from: '0', partition: 1, count: 2 })).records, 'partition'),
+        [1, 1],
+      )
+      assert.equal((await read({ from: '0', partition: 2 })).problem?.code, 'partition-not-found')
+    },
+  },
+
+  'a reader at the end gets the next record': {
+    except: ['record'],
+    async run(read, scene) {
+      await put(scene, 1)
+      const pending = read({ from: 'latest' })
+      await eventually(() => assert.equal(scene.log.waitingCount, 1))
+      await put(scene, 1)
+      assert.deepEqual(pluck((await pending).records, 'offset'), [1])
+    },
+  },
+
+  'a reader of the whole topic gets a record of a partition that is added while it waits': {
+    except: ['record', 'partition page'],
+    async run(read, { ports, log, topic }) {
+      const pending = read({ from: 'latest' })
+      await eventually(() => assert.equal(log.waitingCount, 1))
+      await log.put(await ports.topics.change(topic.name, {}, 2), 1, [{ value: 'x' }])
+      assert.deepEqual(pluck((await pending).records, 'partition'), [1])
+    },
+  },
+
+  'a client that leaves costs nothing any more': {
+    except: ['record'],
+    async run(read, { log, ports, service }) {
+      const leaving = new AbortController()
+      const pending = read({ from: 'latest', signal: leaving.signal })
+      await eventually(() => assert.equal(log.waitingCount, 1))
+      leaving.abort()
+      await assert.rejects(pending)
+      const held = () => [log.waitingCount, ports.topics.watchers.size, service.pools.readers.used]
+      await eventually(() => assert.deepEqual(held(), [0, 0, 0]))
+    },
+  },
+
+  'a caller without the right does not learn whether the topic exists': {
+    async run(read, { ports, t }) {
+      const find = t.mock.method(ports.topics, 'find')
+      assert.equal((await read({ from: '0', topic: 'foreign' })).problem?.code, 'forbidden')
+      assert.equal(find.mock.callCount(), 0)
+    },
+  },
+
+  'a key that is revoked while the log is read gets no record': {
+    async run(read, scene) {
+      await put(scene, 1)
+      const { held, release } = gate()
+      scene.log.beforeRead = () => held
+      const pending = read({ from: '0' })
+      await eventually(() => assert.equal(scene.log.reads.length, 1))
+      await scene.revoke()
+      release()
+      const { problem, records } = await pending
+      assert.deepEqual([problem?.code, records], ['unauthenticated', []])
+    },
+  },
+
+  'a key that is revoked while it waits is told at once': {
+    except: ['record'],
+    async run(read, scene) {
+      const pending = read({ from: 'latest' })
+      await eventually(() => assert.equal(scene.log.waitingCount, 1))
+      await scene.revoke()
+      assert.equal((await pending).problem?.code, 'unauthenticated')
+    },
+  },
+}
+
+for (const [wayName, way] of Object.entries(READ_WAYS))
+  test(`read by ${wayName}`, async (t) => {
+    const newScene = await openScenes(t)
+    for (const [name, each] of Object.entries(CASES))
+      if (each.except?.includes(wayName as keyof typeof READ_WAYS) !== true)
+        await t.test(name, async (t) => {
+          const scene = await newScene(t, 'read')
+          await each.run((wanted) => way(scene, wanted), scene)
+        })
+  })

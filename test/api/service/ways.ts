@@ -1,0 +1,235 @@
+import { on, once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import { json } from 'node:stream/consumers'
+import { WebSocket } from 'ws'
+
+import type { ProblemBody } from '../http/support/open-gateway.ts'
+import { asTextFrame, decodeBinary, encodeBinary } from '../http/ws/binary-frames.ts'
+import { parseServerFrame, PLENTY } from '../http/ws/session-client.ts'
+import type { Scene } from './scene.ts'
+
+// Every way to produce and to read, behind one interface each. A new protocol adds its ways here.
+
+/** A record as in a batch. */
+interface RecordJson {
+  readonly text?: string
+  readonly base64?: string
+  readonly key?: string
+  readonly headers?: Readonly<Record<string, string>>
+  readonly contentType?: string
+  readonly timestamp?: string
+  readonly partition?: number
+}
+
+export interface Sent {
+  readonly record: RecordJson
+  /** Default: that of the scene. */
+  readonly topic?: string
+  readonly acks?: string
+  readonly producer?: { readonly id: string; readonly epoch: number; readonly seq: number }
+}
+
+type Json = Readonly<Record<string, any>>
+
+export type ProduceWay = (scene: Scene, sent: Sent) => Promise<{ receipt?: Json; problem?: ProblemBody }>
+
+export const PRODUCE_WAYS = {
+  record(scene, sent) {
+    const { key, partition, headers = {}, contentType, timestamp } = sent.record
+    const fields = Object.entries(headers).map(([name, value]) => [`Record-Header-${name}`, value])
+    const more = { ...Object.fromEntries(fields), 'Content-Type': contentType, 'Record-Timestamp': timestamp }
+    return post(scene, sent, 'records', valueOf(sent.record), { query: { key, partition }, headers: more })
+  },
+  async batch(scene, sent) {
+    const result = await post(scene, sent, 'batches', Buffer.from(JSON.stringify({ records: [sent.record] })))
+    return result.receipt === undefined ? result : { receipt: result.receipt['results'][0] }
+  },
+  ingest: (scene, sent) => post(scene, sent, 'ingest', Buffer.from(JSON.stringify(sent.record))),
+  'session (JSON)': (scene, sent) => produceFrame(scene, 'synod.v1.json', sent, JSON.stringify),
+  'session (binary)'(scene, sent) {
+    const { text, base64: _, ...head } = sent.record
+    const value = valueOf(sent.record)
+    const records = [{ ...head, form: text === undefined ? 'bytes' : 'text', size: value.length }]
+    return produceFrame(scene, 'synod.v1.bin', sent, (frame) => encodeBinary({ ...frame, records }, [value]))
+  },
+} satisfies Record<string, ProduceWay>
+
+function valueOf({ text, base64 = '' }: RecordJson): Buffer {
+  return text === undefined ? Buffer.from(base64, 'base64') : Buffer.from(text)
+}
+
+/** Drops the undefined fields. */
+function texts(fields: Json): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
+  )
+}
+
+function urlOf(scene: Scene, topic: string | undefined, rest: string, query: Json = {}): string {
+  return `${scene.url}/v1/topics/${topic ?? scene.topic.name}/${rest}?${new URLSearchParams(texts(query))}`
+}
+
+async function post(
+  scene: Scene,
+  { topic, acks, producer }: Sent,
+  rest: string,
+  body: Buffer,
+  more: { readonly query?: Json; readonly headers?: Json } = {},
+): ReturnType<ProduceWay> {
+  const numbering = {
+    'Producer-Id': producer?.id,
+    'Producer-Epoch': producer?.epoch,
+    'Producer-Seq': producer?.seq,
+  }
+  const headers = texts({ ...scene.headers, ...numbering, ...more.headers })
+  const response = await fetch(urlOf(scene, topic, rest, { acks, ...more.query }), {
+    method: 'POST',
+    headers,
+    body,
+  })
+  const first = JSON.parse((await response.text()).split('\n')[0]!)
+  return response.ok ? { receipt: first } : { problem: first }
+}
+
+async function produceFrame(
+  scene: Scene,
+  protocol: string,
+  { record, topic = scene.topic.name, ...more }: Sent,
+  encode: (frame: Json) => string | Buffer,
+): ReturnType<ProduceWay> {
+  const frame = encode({ type: 'produce', id: 'p', topic, records: [record], ...more })
+  for await (const { type, results, problem } of messages(scene, `${scene.url}/v1/ws`, { protocol, frame })) {
+    if (type === 'produced') return { receipt: results[0] }
+    if (type === 'error') return { problem }
+  }
+  throw new Error('The session ended without a response.')
+}
+
+/** The messages of a WebSocket, or the problem of its handshake. With a `frame`, it is a session. */
+async function* messages(
+  { headers }: Scene,
+  url: string,
+  {
+    protocol,
+    frame,
+    signal,
+  }: { protocol?: string; frame?: string | Buffer; signal?: AbortSignal | undefined },
+): AsyncGenerator<Json> {
+  const socket = new WebSocket(url.replace('http', 'ws'), protocol ?? [], { headers })
+  const received = on(socket, 'message', { signal })
+  try {
+    const [, rejection] = await Promise.race([once(socket, 'open'), once(socket, 'unexpected-response')])
+    if (rejection !== undefined) return yield { problem: await json(rejection as IncomingMessage) }
+    if (frame !== undefined) socket.send(frame)
+    for await (const [data, isBinary] of received) {
+      const message = isBinary ? asTextFrame(decodeBinary(data)) : JSON.parse(String(data))
+      yield frame === undefined ? message : parseServerFrame(message)
+    }
+  } finally {
+    await received.return?.()
+    socket.on('error', () => {}).terminate()
+  }
+}
+
+export interface Wanted {
+  readonly from: string
+  /** The read ends after this many records, or at a problem. Default: 1. */
+  readonly count?: number
+  /** Default: all partitions, or 0 for a way that reads only one. */
+  readonly partition?: number
+  readonly topic?: string
+  /** Disconnects the client. */
+  readonly signal?: AbortSignal
+}
+
+export type ReadWay = (
+  scene: Scene,
+  wanted: Wanted,
+) => Promise<{ records: Json[]; lost?: number; problem?: ProblemBody }>
+
+/** Makes a way from a source of records, of `{ lost }` and of `{ problem }`. */
+function readWay(source: (scene: Scene, wanted: Wanted) => AsyncIterable<Json>): ReadWay {
+  return async (scene, wanted) => {
+    const result: Awaited<ReturnType<ReadWay>> = { records: [] }
+    for await (const item of source(scene, wanted)) {
+      if ('problem' in item) return { ...result, problem: item['problem'] }
+      if ('lost' in item) result.lost = item['lost']
+      else if (result.records.push(item) === (wanted.count ?? 1)) break
+    }
+    return result
+  }
+}
+
+function get(scene: Scene, { topic, signal }: Wanted, rest: string, query?: Json): Promise<Response> {
+  return fetch(urlOf(scene, topic, rest, query), { headers: scene.headers, signal: signal ?? null })
+}
+
+async function* page(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<Json> {
+  const response = await get(scene, wanted, rest, { from: wanted.from, wait: '60s' })
+  const body = (await response.json()) as Json
+  yield* response.ok ? body['records'] : [{ problem: body }]
+}
+
+async function* lines(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<string> {
+  const response = await get(scene, wanted, rest, { from: wanted.from, partition: wanted.partition })
+  if (!response.ok) return yield `{"problem":${await response.text()}}`
+  const input = Readable.fromWeb(response.body!)
+  try {
+    yield* createInterface({ input })
+  } finally {
+    input.on('error', () => {}).destroy()
+  }
+}
+
+async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGenerator<Json> {
+  const { from, partition, topic = scene.topic.name, signal } = wanted
+  const partitions = partition === undefined ? undefined : [partition]
+  const subscribe = { type: 'subscribe', id: 's', sid: 's', topic, from, partitions, credit: PLENTY }
+  const frame = protocol.endsWith('bin') ? encodeBinary(subscribe) : JSON.stringify(subscribe)
+  for await (const message of messages(scene, `${scene.url}/v1/ws`, { protocol, frame, signal }))
+    if (message['type'] === 'records') yield* message['records']
+    else if (message['type'] === 'reset' || message['type'] === 'error') yield message
+}
+
+export const READ_WAYS = {
+  record: readWay(async function* (scene, wanted) {
+    for (let offset = Number(wanted.from); ; offset++) {
+      const response = await get(scene, wanted, `partitions/${wanted.partition ?? 0}/records/${offset}`)
+      if (!response.ok) return yield { problem: await response.json() }
+      const field = (name: string): string => response.headers.get(name) ?? ''
+      yield {
+        topic: scene.topic.name,
+        partition: Number(field('record-partition')),
+        offset: Number(field('record-offset')),
+        timestamp: field('record-timestamp'),
+        key: decodeURIComponent(field('record-key')),
+        contentType: field('content-type'),
+        base64: Buffer.from(await response.arrayBuffer()).toString('base64'),
+        headers: { trace: field('record-header-trace') },
+      }
+    }
+  }),
+  'partition page': readWay((scene, wanted) =>
+    page(scene, wanted, `partitions/${wanted.partition ?? 0}/records`),
+  ),
+  'topic page': readWay((scene, wanted) => page(scene, wanted, 'records')),
+  'NDJSON stream': readWay(async function* (scene, wanted) {
+    for await (const line of lines(scene, wanted, 'stream')) if (line !== '') yield JSON.parse(line)
+  }),
+  events: readWay(async function* (scene, wanted) {
+    for await (const line of lines(scene, wanted, 'events')) {
+      const data =
+        line.startsWith('{') || line.startsWith('data: ')
+          ? JSON.parse(line.replace(/^data: /, ''))
+          : undefined
+      if (data !== undefined) yield 'code' in data ? { problem: data } : data
+    }
+  }),
+  'simple WebSocket': readWay((scene, { topic, from, partition, signal }) =>
+    messages(scene, urlOf(scene, topic, 'subscribe', { from, partition }), { signal }),
+  ),
+  'session (JSON)': readWay((scene, wanted) => session('synod.v1.json', scene, wanted)),
+  'session (binary)': readWay((scene, wanted) => session('synod.v1.bin', scene, wanted)),
+}
