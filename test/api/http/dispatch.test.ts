@@ -50,6 +50,26 @@ test('a plain GET on a WebSocket endpoint returns a wscat command', async (t) =>
     .expect(problem('upgrade-required', { hint }))
 })
 
+test('an invalid parameter is quoted, and the hint says what is valid', async (t) => {
+  const { api } = await openGateway(t)
+  for (const [path, detail, hint] of [
+    [
+      '/v1/topics?limit=0',
+      "'0' is not a valid value for 'limit'.",
+      'limit must be an integer from 1 to 1000.',
+    ],
+    ['/v1/topics?sort=sise', "'sise' is not a valid value for 'sort'.", /^Did you mean 'size'\?/],
+    [
+      '/v1/brokers/one',
+      "'one' is not a valid value for 'broker'.",
+      'broker must be the id of a broker, such as 1.',
+    ],
+    ['/v1/topics/t/histogram?to=noon', "'noon' is not a valid value for 'to'.", /^to must be a time/],
+    ['/v1/topics/t/groups/g/errors', "The parameter 'state' is missing.", /leased, waiting, parked/],
+  ] as const)
+    await api.get(path).expect(problem('invalid-parameter', { detail, hint }))
+})
+
 test('every request has a unique id', async (t) => {
   const { call } = await openGateway(t)
   const ids = await Promise.all(
@@ -174,6 +194,8 @@ test('a request target may be absolute, but not ambiguous', async (t) => {
   assert.equal(await statusOf('DELETE', '/v1/topics/orders#old'), 400)
   assert.equal(await statusOf('GET', '/v1/topics?prefix=a#b'), 400)
   assert.equal(await statusOf('GET', '/v1/topics/%2e%2e'), 400)
+  assert.equal(await statusOf('GET', '/v1/topics/orders\\..\\other'), 400)
+  assert.equal(await statusOf('GET', '/console/../v1/topics'), 400)
   assert.equal(await statusOf('GET', '/v1/topics/orders'), 200)
   assert.equal(await statusOf('GET', 'http://somewhere.example/livez'), 200)
 })

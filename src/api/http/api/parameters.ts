@@ -25,7 +25,7 @@ const partitionParameter = wholeNumberText(99_999, 'expected a partition number,
 export const brokerParams = z.object({
   broker: z
     .string()
-    .regex(/^\d{1,5}$/)
+    .regex(/^\d{1,5}$/, 'expected the id of a broker, such as 1')
     .openapi({ description: 'The id of a broker.', example: '1' }),
 })
 export const topicParams = z.object({ topic: topicNameSchema })

@@ -78,7 +78,7 @@ const ticketSpecSchema = z
       .regex(
         // oxlint-disable-next-line no-useless-escape -- Generated clients in Ruby need it.
         /^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:\[\]-]{1,260})$/,
-        'an origin such as https://shop.example, in lower case and without a path',
+        'expected an origin such as https://shop.example, in lower case and without a path',
       )
       .optional()
       .describe(

@@ -42,7 +42,7 @@ export const brokersBehind = z
   .array(brokerIdSchema('The id of a broker.'))
   .describe('The change holds at all brokers except these, which are down or did not confirm it in time.')
 
-const keyId = z.string().regex(KEY_ID).openapi({
+const keyId = z.string().regex(KEY_ID, 'expected the 12 characters after synod_key_, or anonymous').openapi({
   description: 'The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.',
   example: 'KijqdREQEUr1',
 })

@@ -11,7 +11,7 @@ import { INVALID_BODY, json, jsonResponse, PARTITION_MISSING, UNREACHABLE } from
 import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
 import { findTopicPartition } from './partitions.ts'
 
-const LIST_LIMIT = 100
+const OPERATIONS = { min: 1, max: 2_000, default: 100 }
 const BROKER_ID_MAX = 65_535
 
 export const started = {
@@ -24,7 +24,7 @@ export const started = {
 const operationParams = z.object({
   operation: z
     .string()
-    .regex(/^op\d{1,10}$/)
+    .regex(/^op\d{1,10}$/, 'expected the id of an operation, such as op7')
     .openapi({ description: 'The id of an operation.', example: 'op7' }),
 })
 
@@ -146,17 +146,13 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         'Operations are long-running changes. Lists those that the responding broker knows, newest first.',
       request: {
         query: z.object({
-          limit: integerParameter('The maximum number of items.', {
-            min: 1,
-            max: 2_000,
-            default: LIST_LIMIT,
-          }),
+          limit: integerParameter('The maximum number of items.', OPERATIONS),
         }),
       },
       responses: { 200: jsonResponse('The operations.', operationListSchema) },
     },
     handle: (c) => {
-      const { limit = LIST_LIMIT } = c.req.valid('query')
+      const { limit = OPERATIONS.default } = c.req.valid('query')
       const found = c.env.ports.operations.list(limit)
       return c.json({ items: found.map(operationJson) }, 200)
     },
