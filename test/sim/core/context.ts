@@ -7,11 +7,14 @@ import type { FaultyDisks } from './faults/faulty-disks.ts'
 import type { Membership } from './membership.ts'
 import type { Mutant } from './mutants/mutant.ts'
 import type { Oracles } from './oracles/oracles.ts'
+import type { Recording } from './recording.ts'
 import type { Swarm } from './swarm.ts'
 
 /** The state that all parts of a run share. */
 export interface CoreContext extends SimulationContext {
   readonly oracles: Oracles
+  /** Undefined unless the run is recorded for the specification. */
+  readonly recording: Recording | undefined
   readonly swarm: Swarm
   readonly mutant: Mutant
   readonly configuration: Configuration

@@ -27,6 +27,7 @@ import { FaultyDisks, drawCorrupted } from './faults/faulty-disks.ts'
 import { hasNewStore, isVoting, Membership } from './membership.ts'
 import type { Mutant } from './mutants/mutant.ts'
 import { Oracles } from './oracles/oracles.ts'
+import { Recording } from './recording.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
 import { Workload } from './workload.ts'
 
@@ -38,8 +39,8 @@ const SCRUBS_MAX = 3
 const EVENTS_MAX = 200_000
 
 /** Runs one seed: the fault phase, healing, and the final checks. */
-export function runSeed(seed: number, { mutant = NO_MUTANT, isTraced = false }: RunOptions<Mutant> = {}) {
-  return new World(seed, mutant, isTraced).run()
+export function runSeed(seed: number, options: RunOptions<Mutant> = {}) {
+  return new World(seed, options).run()
 }
 
 class World implements CoreContext {
@@ -47,6 +48,7 @@ class World implements CoreContext {
   readonly brokers = new Map<BrokerId, SimulatedBroker>()
   readonly network: Network
   readonly oracles: Oracles
+  readonly recording: Recording | undefined
   readonly trace: Trace
   readonly judge: Judge
   readonly swarm: Swarm
@@ -65,8 +67,9 @@ class World implements CoreContext {
   )
   private healedAfterMs = 0
 
-  constructor(seed: number, mutant: Mutant, isTraced: boolean) {
+  constructor(seed: number, { mutant = NO_MUTANT, isTraced = false, isRecorded }: RunOptions<Mutant>) {
     this.mutant = mutant
+    this.recording = isRecorded === true ? new Recording(this) : undefined
     this.random = new Random(crc32(`seed ${seed}`))
     this.swarm = { ...drawSwarm(this.random.fork('swarm')), ...mutant.swarm }
     this.trace = new Trace(this.queue, isTraced)
@@ -120,7 +123,7 @@ class World implements CoreContext {
       resets: this.oracles.resetCount,
       'ms to converge': this.healedAfterMs,
     }
-    return { ...result, statistics }
+    return { ...result, statistics, recording: this.recording }
   }
 
   private async scenario(): Promise<void> {

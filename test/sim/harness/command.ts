@@ -10,13 +10,20 @@ interface SeedArguments {
   readonly mutant: SharedMutant
   readonly isTraced: boolean
   readonly processCount: number
+  /** The file that the run is recorded in. */
+  readonly recordPath: string | undefined
 }
 
 /** Runs one seed. The summary line shows the mean of each statistic. */
 type Simulate = (
   seed: number,
   options: RunOptions<SharedMutant>,
-) => Promise<RunResult & { readonly statistics: Record<string, number> }>
+) => Promise<
+  RunResult & {
+    readonly statistics: Record<string, number>
+    readonly recording?: { save(path: string): void } | undefined
+  }
+>
 
 /** The command line of a simulator. Prints a line for each failing seed and a summary, and returns the exit code. */
 export async function runCommand(
@@ -26,12 +33,17 @@ export async function runCommand(
 ): Promise<number> {
   const given = seedArguments(usage, mutants)
   if (given.processCount > 1) return inProcesses(given)
-  const { first, count } = given
+  const { first, count, recordPath } = given
+  const options = { ...given, isRecorded: recordPath !== undefined }
   const sums = new Map<string, number>()
   let failedCount = 0
   for (let seed = first; seed < first + count; seed++) {
     const startMs = performance.now()
-    const { violation, lines, eventCount, statistics } = await simulate(seed, given)
+    const { violation, lines, eventCount, statistics, recording } = await simulate(seed, options)
+    if (recordPath !== undefined) {
+      if (recording === undefined) throw new Error('Only the core simulator can record a run.')
+      recording.save(recordPath)
+    }
     for (const [name, value] of Object.entries({
       ms: performance.now() - startMs,
       events: eventCount,
@@ -56,6 +68,7 @@ function seedArguments(usage: string, mutants: readonly SharedMutant[]): SeedArg
       options: {
         trace: { type: 'boolean', default: false },
         mutant: { type: 'string', default: NO_MUTANT.name },
+        record: { type: 'string' },
         processes: { type: 'string', default: '1' },
       },
     })
@@ -63,13 +76,17 @@ function seedArguments(usage: string, mutants: readonly SharedMutant[]): SeedArg
     const processCount = Number(values.processes)
     const mutant = [NO_MUTANT, ...mutants].find(({ name }) => name === values.mutant)
     const areWhole = [first, count, processCount].every((each) => Number.isSafeInteger(each))
-    if (first !== undefined && areWhole && count >= 1 && processCount >= 1 && mutant !== undefined)
-      return { first, count, mutant, isTraced: values.trace, processCount }
+    const fit =
+      values.record === undefined ? count >= 1 && processCount >= 1 : count === 1 && processCount === 1
+    if (first !== undefined && areWhole && fit && mutant !== undefined)
+      return { first, count, mutant, isTraced: values.trace, processCount, recordPath: values.record }
   } catch {
     // An unknown option. The usage is printed below.
   }
   const names = mutants.map(({ name, about }) => `\n  ${name.padEnd(36)} ${about}`).join('')
-  console.error(`${usage} -- SEED [COUNT] [--trace] [--mutant NAME] [--processes N]\nmutants: ${names}`)
+  console.error(
+    `${usage} -- SEED [COUNT [--processes N] | --record FILE] [--trace] [--mutant NAME]\nmutants: ${names}`,
+  )
   process.exit(2)
 }
 

@@ -70,11 +70,13 @@ export class Violation extends Error {
   }
 }
 
+export type IgnoredRules = Pick<ReadonlySet<Rule>, 'has'>
+
 /** Throws at the first broken rule. A mutant can disable rules to test the detection of later consequences. */
 export class Judge {
-  private readonly ignored: ReadonlySet<Rule>
+  private readonly ignored: IgnoredRules
 
-  constructor(ignored: ReadonlySet<Rule> = new Set()) {
+  constructor(ignored: IgnoredRules = new Set()) {
     this.ignored = ignored
   }
 

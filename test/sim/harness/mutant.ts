@@ -1,6 +1,6 @@
 import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
 import type { WriteOperation } from '../../../src/replication/storage/key-value.ts'
-import type { Rule } from './judge.ts'
+import type { IgnoredRules } from './judge.ts'
 
 /** A deliberate bug that a simulator must detect. Mutants patch production code from outside. */
 export interface SharedMutant {
@@ -14,7 +14,7 @@ export interface SharedMutant {
   /** Changes the index before a restart reads it. */
   readonly tampersIndex?: (index: MemoryKeyValue) => Promise<void>
   /** Rules to disable, so that a later consequence of the bug must be detected instead. */
-  readonly ignored?: ReadonlySet<Rule>
+  readonly ignored?: IgnoredRules
 }
 
 export const NO_MUTANT: SharedMutant = { name: 'none', about: 'The unmodified code.' }

@@ -14,6 +14,8 @@ const EVENTS_MAX = 1_000_000
 export interface RunOptions<Mutant> {
   readonly mutant?: Mutant
   readonly isTraced?: boolean
+  /** Records the run for the specification. Only the core simulator can. */
+  readonly isRecorded?: boolean
 }
 
 export interface RunResult {

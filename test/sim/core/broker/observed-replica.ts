@@ -15,7 +15,7 @@ const OVERDUE_TURNS_MAX = 50
 
 /** Creates a production `Replica` whose listener reports to the oracles and the trace. */
 export function observedReplica(
-  { oracles, trace, judge, swarm }: CoreContext,
+  { oracles, recording, trace, judge, swarm }: CoreContext,
   options: Omit<ReplicaOptions<AppliedBatch>, 'listener' | 'tuning'> & { readonly machine: RecordMachine },
   wallMs: () => number,
 ): RecordReplica {
@@ -52,5 +52,6 @@ export function observedReplica(
       },
     },
   })
+  recording?.started(group, options.self, options.recovered, replica.paxos)
   return replica
 }

@@ -9,7 +9,7 @@ export type PendingWrites = Map<GroupId, (readonly Write[])[]>
 
 /** Patches one store, so that the oracles see everything that replicas write to it. */
 export function observeStore(context: CoreContext, id: BrokerId, store: JournaledStore): PendingWrites {
-  const { oracles, mutant, swarm } = context
+  const { oracles, recording, mutant, swarm } = context
   const pending: PendingWrites = new Map(context.groups.map((group) => [group, []]))
 
   replaced(store, 'append', (append) => (persist) => {
@@ -20,6 +20,7 @@ export function observeStore(context: CoreContext, id: BrokerId, store: Journale
     const onDurable = (): void => {
       // Callbacks of the store must not throw.
       try {
+        recording?.madeDurable(group, id, writes)
         oracles.madeDurable(id, group, pending.get(group)!.shift()!)
         persist.onDurable()
       } catch (error) {

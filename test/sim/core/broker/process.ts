@@ -189,10 +189,11 @@ export class BrokerProcess {
   }
 
   #sendMessage(to: BrokerId, group: GroupId, original: Message): void {
-    const { mutant, oracles, trace, isHealed } = this.#context
+    const { mutant, oracles, recording, trace, isHealed } = this.#context
     const from = this.#id
     const sender = this.replicas.get(group)
     const message = (sender && mutant.altersMessage?.(original, sender)) ?? original
+    recording?.sent(group, from, message)
     oracles.sent(from, group, message)
     if (!isHealed && mutant.losesMessage?.(message) === true) return
     // Sender and receiver share these objects, so neither may change them.
