@@ -37,6 +37,7 @@ const EVERYTHING = [
   'src',
   'console',
   'test',
+  'spec',
   'bench',
   'packaging',
   'clients',
@@ -44,7 +45,7 @@ const EVERYTHING = [
 const NOT_OURS = /^(?:node_modules|generated|dist|target|build|\..*)$/
 
 function filesOf(path) {
-  if (!statSync(path).isDirectory()) return /\.(?:tsx?|css|md|txt|py|go|java)$/.test(path) ? [path] : []
+  if (!statSync(path).isDirectory()) return /\.(?:tsx?|css|md|txt|tla|py|go|java)$/.test(path) ? [path] : []
   return readdirSync(path).flatMap((name) => (NOT_OURS.test(name) ? [] : filesOf(join(path, name))))
 }
 

@@ -28,13 +28,14 @@ const modules = [
   ...sources,
   ...filesBelow('test', '.ts'),
   ...filesBelow('bench', '.ts'),
+  ...['.ts', '.tla'].flatMap((ending) => filesBelow('spec', ending)),
   ...['.ts', '.tsx'].flatMap((ending) => filesBelow('console', ending)),
 ]
 const pages = readdirSync('.')
   .filter((name) => name.endsWith('.md'))
   .concat(
-    ['docs', 'src', 'console', 'test', 'bench', 'examples', 'openapi', 'packaging'].flatMap((folder) =>
-      filesBelow(folder, '.md'),
+    ['docs', 'src', 'console', 'test', 'spec', 'bench', 'examples', 'openapi', 'packaging'].flatMap(
+      (folder) => filesBelow(folder, '.md'),
     ),
     ['', ...readdirSync('clients')]
       .map((name) => join('clients', name, 'README.md'))
