@@ -82,7 +82,7 @@ const PROGRAMS = {
   },
   generate: {
     api: [
-      'src/api/http/docs/emit',
+      'src/api/http/emit-documents',
       'the OpenAPI and AsyncAPI documents, and the generated clients that are checked in',
     ],
     recording: ['test/system/upgrade/main', 'a data folder that all later versions must read'],

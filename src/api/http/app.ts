@@ -56,6 +56,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const paramNames = paramNamesOf(route)
   const caller: MiddlewareHandler<Env> = ({ req, env }, next) => {
     const params = paramNames.map((name) => req.param(name) ?? '')
+    // oxlint-disable-next-line no-callback-in-promise -- Hono's `next` returns a promise.
     return steps.admit(env, params)?.then(next) ?? next()
   }
   const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)

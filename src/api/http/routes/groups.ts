@@ -101,7 +101,8 @@ const resultSchema = z
   })
   .openapi('GroupSeekResult')
 
-export const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming does not change it.')
+const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming does not change it.')
+export { etagHeaders }
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
 const GROUP_CHANGE = { config: { attemptsMax: 10 } }

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
-import { asyncapiDocument } from './asyncapi.ts'
-import { openapiDocument, toYaml } from './document.ts'
-import { ENDPOINTS } from '../routes/index.ts'
+import { asyncapiDocument } from './docs/asyncapi.ts'
+import { openapiDocument, toYaml } from './docs/document.ts'
+import { ENDPOINTS } from './routes/index.ts'
 
 /** `npm run generate -- api`: writes the checked-in documents to the given folder (default: openapi). */
 const folder = process.argv[2] ?? 'openapi'
