@@ -8,10 +8,10 @@ import { Snapshots } from '../../src/replication/replica/snapshots.ts'
 import { Loop } from '../../src/replication/replica/loop.ts'
 import { Replica } from '../../src/replication/replica/replica.ts'
 import type { StateMachine } from '../../src/replication/replica/state-machine.ts'
-import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../support/memory-log-store.ts'
+import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../support/memory/log-store.ts'
 import { brokerId, groupId, NO_SLOT, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { ADMITTED } from '../support/admitted.ts'
-import { PausableKeyValue } from '../support/pausable-key-value.ts'
+import { PausableKeyValue } from '../support/memory/pausable-key-value.ts'
 import { turns, VirtualClock } from '../support/virtual-clock.ts'
 
 export interface Sent {

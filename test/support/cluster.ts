@@ -11,7 +11,7 @@ import type { RecordDraft } from '../../src/services/log/port/record.ts'
 import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Topic } from '../../src/base/topic.ts'
 import { pauseAsyncHooks } from './async-hooks.ts'
-import { MemoryNetwork } from './memory-network.ts'
+import { MemoryNetwork } from './memory/network.ts'
 import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
 

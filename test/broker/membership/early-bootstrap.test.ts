@@ -3,10 +3,10 @@ import { randomUUID } from 'node:crypto'
 import { test } from 'node:test'
 import { Membership } from '../../../src/broker/membership/membership.ts'
 import type { BrokerConfig } from '../../../src/broker/config/config.ts'
-import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../../support/memory-log-store.ts'
+import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from '../../support/memory/log-store.ts'
 import { brokerId, storeId } from '../../../src/base/ids.ts'
 import { InvariantError } from '../../../src/base/invariant.ts'
-import { PausableKeyValue } from '../../support/pausable-key-value.ts'
+import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { turns } from '../../support/virtual-clock.ts'
 
 test('a broker rejects a bootstrap request before its store is recovered, and accepts it afterwards', async () => {

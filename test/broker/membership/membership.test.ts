@@ -6,7 +6,7 @@ import { CONTROLLER_GROUP } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
-import { MemoryIdentityFile } from '../../support/memory-log-store.ts'
+import { MemoryIdentityFile } from '../../support/memory/log-store.ts'
 
 test('empty brokers form a cluster when all of them are there, whatever the order of their starts', async (t) => {
   const cluster = new TestCluster(t)

@@ -4,7 +4,7 @@ import { BY_OPERATOR } from '../../support/operator.ts'
 import { SERVICES } from '../../../src/broker/services.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
-import { PausableKeyValue } from '../../support/pausable-key-value.ts'
+import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { COUNTER_TOPIC, CounterGroup, counterService, type CounterPort } from './counter.ts'
 
 // This is the one line that a real service adds to the list.

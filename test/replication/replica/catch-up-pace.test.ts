@@ -9,7 +9,7 @@ import { Loop } from '../../../src/replication/replica/loop.ts'
 import { operationBytes, type WriteOperation } from '../../../src/replication/storage/key-value.ts'
 import { brokerId, groupId, slot } from '../../../src/base/ids.ts'
 import { ballot } from '../../consensus/paxos/lone-replica.ts'
-import { PausableKeyValue } from '../../support/pausable-key-value.ts'
+import { PausableKeyValue } from '../../support/memory/pausable-key-value.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 import { openReplica } from '../lone-replica.ts'
 

@@ -6,8 +6,8 @@ import {
   type Pair,
   type Scan,
 } from '../../../src/replication/storage/key-value.ts'
-import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
-import { MemoryNotes, type MemoryDisk } from '../../support/memory-log-store.ts'
+import type { MemoryKeyValue } from '../../support/memory/key-value.ts'
+import { MemoryNotes, type MemoryDisk } from '../../support/memory/log-store.ts'
 import type { StoreFiles } from '../../../src/replication/storage/options.ts'
 
 interface Written {

@@ -9,7 +9,7 @@ import {
   type WriteOperation,
 } from '../../../src/replication/storage/key-value.ts'
 import { LevelKeyValue } from '../../../src/replication/storage/leveldb/level-key-value.ts'
-import { MemoryKeyValue } from '../../support/memory-key-value.ts'
+import { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const key = fc.uint8Array({ maxLength: 2, max: 5 }).map((bytes) => Buffer.from([9, ...bytes]))

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { appliedKey, headKey, INDEX_TAG, locationKey } from '../../../src/replication/storage/keys.ts'
-import { memoryDisk, type MemoryDisk } from '../../support/memory-log-store.ts'
+import { memoryDisk, type MemoryDisk } from '../../support/memory/log-store.ts'
 import { DamagedIndexError } from '../../../src/replication/storage/storage-errors.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, rowsWithTag, SampleLog, startStore } from './samples.ts'
 

@@ -1,4 +1,4 @@
-import { memoryDisk, openMemoryStore } from '../../support/memory-log-store.ts'
+import { memoryDisk, openMemoryStore } from '../../support/memory/log-store.ts'
 import { logStoreSuite } from './log-store-suite.ts'
 
 logStoreSuite('memory', () => {

@@ -8,7 +8,7 @@ import type { JournaledStore } from '../../../src/replication/storage/journaled-
 import type { KeyValue } from '../../../src/replication/storage/key-value.ts'
 import { tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
-import { openMemoryStore } from '../../support/memory-log-store.ts'
+import { openMemoryStore } from '../../support/memory/log-store.ts'
 import type { StoreFiles, StoreOptions, StoreTuning } from '../../../src/replication/storage/options.ts'
 
 export const GROUP = groupId(7)

@@ -1,5 +1,5 @@
 import type { BrokerId } from '../../../src/base/ids.ts'
-import type { Switchboard } from '../../support/memory-sockets.ts'
+import type { Switchboard } from '../../support/memory/sockets.ts'
 import type { SimulationContext } from '../harness/context.ts'
 import type { SimulatedBroker } from './broker/broker.ts'
 import type { BrokersMutant } from './mutants/mutant.ts'

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { brokerId, CONTROLLER_GROUP, storeId, type BrokerId } from '../../../src/base/ids.ts'
 import { EventQueue } from '../../support/event-queue.ts'
-import { Switchboard } from '../../support/memory-sockets.ts'
+import { Switchboard } from '../../support/memory/sockets.ts'
 import { Random } from '../../support/random.ts'
 import { beginFaults } from '../harness/faults.ts'
 import { Judge } from '../harness/judge.ts'

@@ -2,7 +2,7 @@ import { readFloor } from '../../../src/replication/storage/index/rows.ts'
 import { decodeRecord } from '../../../src/replication/storage/journal/journal-record.ts'
 import type { WriteOperation, Pair } from '../../../src/replication/storage/key-value.ts'
 import { FLOOR_KEY, JOURNAL_TAG, numberOf, tagRange } from '../../../src/replication/storage/keys.ts'
-import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
+import type { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import { readIndex } from '../../../src/replication/storage/recovery/stored-index.ts'
 import type { Random } from '../../support/random.ts'
 

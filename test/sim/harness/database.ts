@@ -6,7 +6,7 @@ import {
   type Pair,
   type Scan,
 } from '../../../src/replication/storage/key-value.ts'
-import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
+import type { MemoryKeyValue } from '../../support/memory/key-value.ts'
 
 export interface DatabaseTiming {
   /** Runs the callback when a write submitted now completes. Writes complete in order. */

@@ -1,7 +1,7 @@
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
-import { MemoryKeyValue } from '../../support/memory-key-value.ts'
+import { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import { storeId, type BrokerId, type ReplicaId, type StoreId } from '../../../src/base/ids.ts'
 import type { EventQueue } from '../../support/event-queue.ts'
 import type { Random } from '../../support/random.ts'
@@ -10,7 +10,7 @@ import { FaultyDatabase, type DatabaseTiming, type DurableData } from './databas
 import type { SharedMutant } from './mutant.ts'
 import type { SharedSwarm } from './swarm.ts'
 import { TRACED, type Trace } from './trace.ts'
-import { MemoryIdentityFile, MemoryNotes } from '../../support/memory-log-store.ts'
+import { MemoryIdentityFile, MemoryNotes } from '../../support/memory/log-store.ts'
 
 export interface DiskContext {
   readonly queue: EventQueue

@@ -1,4 +1,4 @@
-import type { MemoryKeyValue } from '../../support/memory-key-value.ts'
+import type { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import type { WriteOperation } from '../../../src/replication/storage/key-value.ts'
 import type { IgnoredRules } from './judge.ts'
 

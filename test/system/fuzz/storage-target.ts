@@ -9,8 +9,8 @@ import {
   MemoryNotes,
   openMemoryStore,
   type MemoryDisk,
-} from '../../support/memory-log-store.ts'
-import { MemoryKeyValue } from '../../support/memory-key-value.ts'
+} from '../../support/memory/log-store.ts'
+import { MemoryKeyValue } from '../../support/memory/key-value.ts'
 import {
   DamagedEntryError,
   DamagedIndexError,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { recordKey } from '../../../../src/replication/storage/keys.ts'
-import { memoryDisk } from '../../../support/memory-log-store.ts'
+import { memoryDisk } from '../../../support/memory/log-store.ts'
 import type { StoreFiles } from '../../../../src/replication/storage/options.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { PausableKeyValue } from '../../../support/pausable-key-value.ts'
+import { PausableKeyValue } from '../../../support/memory/pausable-key-value.ts'
 import { ballot, flippedAt, GROUP, OTHER, persist, SampleLog, startStore } from '../samples.ts'
 
 /** Two groups of twelve entries of 100,000 bytes, a persist each: record 1 and 2 are their states. */

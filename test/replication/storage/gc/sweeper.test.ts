@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Write } from '../../../../src/consensus/paxos/effects.ts'
 import { groupRange, INDEX_TAG } from '../../../../src/replication/storage/keys.ts'
-import { memoryDisk, openMemoryStore } from '../../../support/memory-log-store.ts'
+import { memoryDisk, openMemoryStore } from '../../../support/memory/log-store.ts'
 import { slot, type GroupId } from '../../../../src/base/ids.ts'
 import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 

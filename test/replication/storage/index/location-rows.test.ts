@@ -8,7 +8,7 @@ import {
   LOCATIONS_PER_ROW,
   readLocationRow,
 } from '../../../../src/replication/storage/index/location-rows.ts'
-import { memoryDisk } from '../../../support/memory-log-store.ts'
+import { memoryDisk } from '../../../support/memory/log-store.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'
 

@@ -16,8 +16,8 @@ import {
   memoryDisk,
   openMemoryStore,
   type MemoryDisk,
-} from '../../../support/memory-log-store.ts'
-import { MemoryKeyValue } from '../../../support/memory-key-value.ts'
+} from '../../../support/memory/log-store.ts'
+import { MemoryKeyValue } from '../../../support/memory/key-value.ts'
 import type { StoreTuning } from '../../../../src/replication/storage/options.ts'
 import { encodeFloor, readFloor } from '../../../../src/replication/storage/index/rows.ts'
 import {

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/replication/transport/http-transport.ts'
 import type { LaneTuning } from '../../../../src/replication/transport/lanes/lane-context.ts'
 import { PeerUnreachable, type TransportHandlers } from '../../../../src/replication/transport/transport.ts'
-import { MEMORY_LANE_TUNING } from '../../../support/memory-sockets.ts'
+import { MEMORY_LANE_TUNING } from '../../../support/memory/sockets.ts'
 import { describeMessage, digestMessage } from '../../harness/describe.ts'
 import { TRACED } from '../../harness/trace.ts'
 import type { BrokersContext } from '../context.ts'

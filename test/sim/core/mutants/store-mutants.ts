@@ -19,7 +19,7 @@ import {
   numberOf,
   tagRange,
 } from '../../../../src/replication/storage/keys.ts'
-import type { MemoryKeyValue } from '../../../support/memory-key-value.ts'
+import type { MemoryKeyValue } from '../../../support/memory/key-value.ts'
 import type { Slot } from '../../../../src/base/ids.ts'
 import { replaced } from '../../harness/mutant.ts'
 

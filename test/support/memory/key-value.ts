@@ -1,12 +1,12 @@
-import { asBuffer } from '../../src/base/codec/bytes.ts'
-import { invariant } from '../../src/base/invariant.ts'
+import { asBuffer } from '../../../src/base/codec/bytes.ts'
+import { invariant } from '../../../src/base/invariant.ts'
 import type {
   KeyRange,
   KeyValue,
   WriteOperation,
   Pair,
   Scan,
-} from '../../src/replication/storage/key-value.ts'
+} from '../../../src/replication/storage/key-value.ts'
 
 /**
  * An in-memory database for tests and simulators. Keys are latin1 strings, which sort like their bytes. Closing keeps

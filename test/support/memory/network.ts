@@ -1,8 +1,11 @@
-import type { BrokerId, GroupId } from '../../src/base/ids.ts'
-import type { Message } from '../../src/consensus/paxos/messages.ts'
-import { HttpTransport, type HttpTransportOptions } from '../../src/replication/transport/http-transport.ts'
-import type { TransportHandlers } from '../../src/replication/transport/transport.ts'
-import { Switchboard } from './memory-sockets.ts'
+import type { BrokerId, GroupId } from '../../../src/base/ids.ts'
+import type { Message } from '../../../src/consensus/paxos/messages.ts'
+import {
+  HttpTransport,
+  type HttpTransportOptions,
+} from '../../../src/replication/transport/http-transport.ts'
+import type { TransportHandlers } from '../../../src/replication/transport/transport.ts'
+import { Switchboard } from './sockets.ts'
 
 /** The network of a `TestCluster`. Packets take no time, and a test cuts the links that it wants. */
 export class MemoryNetwork {

@@ -1,8 +1,11 @@
-import { fixedSecrets } from '../../src/base/cluster-secrets.ts'
-import type { BrokerId } from '../../src/base/ids.ts'
-import type { Clock } from '../../src/base/time/clock.ts'
-import { askHello, sendBootstrap } from '../../src/replication/transport/bootstrap-endpoints.ts'
-import { DEFAULT_LANE_TUNING, type LaneTuning } from '../../src/replication/transport/lanes/lane-context.ts'
+import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
+import type { BrokerId } from '../../../src/base/ids.ts'
+import type { Clock } from '../../../src/base/time/clock.ts'
+import { askHello, sendBootstrap } from '../../../src/replication/transport/bootstrap-endpoints.ts'
+import {
+  DEFAULT_LANE_TUNING,
+  type LaneTuning,
+} from '../../../src/replication/transport/lanes/lane-context.ts'
 import type {
   BodyEvents,
   ConnectionFailure,
@@ -12,8 +15,8 @@ import type {
   OutgoingRequest,
   ResponseEvents,
   Sockets,
-} from '../../src/replication/transport/sockets.ts'
-import type { ClusterBootstrap, PeerAddress } from '../../src/replication/transport/transport.ts'
+} from '../../../src/replication/transport/sockets.ts'
+import type { ClusterBootstrap, PeerAddress } from '../../../src/replication/transport/transport.ts'
 
 const BASE_PORT = 1_000
 const HELLO_TIMEOUT_MS = 1_000

@@ -4,8 +4,8 @@ import type {
   WriteOperation,
   Pair,
   Scan,
-} from '../../src/replication/storage/key-value.ts'
-import { MemoryKeyValue } from './memory-key-value.ts'
+} from '../../../src/replication/storage/key-value.ts'
+import { MemoryKeyValue } from './key-value.ts'
 
 /** An in-memory database whose writes a test can delay or fail. */
 export class PausableKeyValue implements KeyValue {

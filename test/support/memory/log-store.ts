@@ -1,9 +1,9 @@
-import type { IdentityFile } from '../../src/replication/storage/identity.ts'
-import { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
-import { MemoryKeyValue } from './memory-key-value.ts'
-import type { StoreIdentity } from '../../src/replication/storage/log-store.ts'
-import type { NoteName, Notes } from '../../src/replication/storage/notes.ts'
-import type { StoreFiles, StoreOptions } from '../../src/replication/storage/options.ts'
+import type { IdentityFile } from '../../../src/replication/storage/identity.ts'
+import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
+import { MemoryKeyValue } from './key-value.ts'
+import type { StoreIdentity } from '../../../src/replication/storage/log-store.ts'
+import type { NoteName, Notes } from '../../../src/replication/storage/notes.ts'
+import type { StoreFiles, StoreOptions } from '../../../src/replication/storage/options.ts'
 
 export class MemoryIdentityFile implements IdentityFile {
   #identity: StoreIdentity | undefined
