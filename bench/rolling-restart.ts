@@ -95,7 +95,7 @@ async function checkStored(cluster: DevCluster, { latenciesMs, failures }: Load)
   const acknowledged = latenciesMs.length - failures.length
   await eventually(async () => {
     const { partitions } = await topicOf(cluster.brokers()[0]!.url, TOPIC)
-    const stored = partitions.reduce((sum, { highWatermark = 0 }) => sum + highWatermark, 0)
+    const stored = partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0)
     const counts = `${acknowledged} records were acknowledged, and ${stored} are stored`
     assert.ok(stored >= acknowledged && stored <= latenciesMs.length, counts)
     console.log(counts)

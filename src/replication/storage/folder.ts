@@ -1,7 +1,6 @@
 import { chmod, mkdir, open, readdir, readFile, rename, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { DataFolderError } from './storage-errors.ts'
-import type { DiskSpace } from './log-store.ts'
 
 /** The permissions of the group and of all other users. */
 const OTHERS = 0o077
@@ -87,6 +86,14 @@ export async function replaceFile(path: string, text: string): Promise<void> {
   }
   await rename(`${path}.new`, path)
   await syncFolder(dirname(path))
+}
+
+export interface DiskSpace {
+  readonly freeBytes: number
+  /** Absent for a store in memory. */
+  readonly sizeBytes?: number
+  /** Whether the disk is too full to take writes. */
+  readonly full: boolean
 }
 
 const MEBIBYTE = 1024 * 1024

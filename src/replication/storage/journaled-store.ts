@@ -15,7 +15,6 @@ import { JournalWriter } from './journal/journal-writer.ts'
 import { recordKey } from './keys.ts'
 import type {
   AppliedState,
-  DiskSpace,
   JournalWrite,
   LogStore,
   RecoveredGroup,
@@ -24,6 +23,7 @@ import type {
   StoreIdentity,
   StoreUsage,
 } from './log-store.ts'
+import type { DiskSpace } from './folder.ts'
 import { readClean, writeClean, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
 import { StoreReader } from './read/store-reader.ts'

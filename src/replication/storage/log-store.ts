@@ -1,6 +1,7 @@
 import type { Write } from '../../consensus/paxos/effects.ts'
 import type { DamagedEntry, Entry, StateRecord } from '../../consensus/paxos/state.ts'
 import type { BrokerId, GroupId, Slot, StoreId } from '../../base/ids.ts'
+import type { DiskSpace } from './folder.ts'
 import type { Notes } from './notes.ts'
 
 /** Identifies the owner of a data folder. `clusterId` is empty until the broker joins a cluster. */
@@ -103,14 +104,6 @@ export interface ScrubResult {
   readonly damagedCount: number
   /** Damaged checkpoint parts. */
   readonly damagedPartCount: number
-}
-
-export interface DiskSpace {
-  readonly freeBytes: number
-  /** Absent for a store in memory. */
-  readonly sizeBytes?: number
-  /** Whether the disk is too full to take writes (folder.ts). */
-  readonly full: boolean
 }
 
 /**

@@ -1,6 +1,7 @@
+import type { DiskSpace } from './folder.ts'
 import type { IdentityFile, IdentityOptions } from './identity.ts'
 import type { KeyValue } from './key-value.ts'
-import type { DamageReport, DiskSpace } from './log-store.ts'
+import type { DamageReport } from './log-store.ts'
 import type { Notes } from './notes.ts'
 
 /** Limits of a store. The defaults suit thousands of groups. Tests and simulators use smaller values. */
