@@ -24,29 +24,24 @@ export type Timers = Pick<Clock, 'nowMs' | 'later'>
 /** Node fires a timer immediately if its delay exceeds 24.8 days, but retention periods can last years. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-class SystemTimer implements Timer {
-  #timeout: NodeJS.Timeout
-
-  constructor(run: () => void, delayMs: number) {
-    this.#timeout = delayMs > TIMER_MS_MAX ? this.#inSteps(run, delayMs) : setTimeout(run, delayMs)
-  }
-
-  cancel(): void {
-    clearTimeout(this.#timeout)
-  }
-
-  #inSteps(run: () => void, leftMs: number): NodeJS.Timeout {
-    if (leftMs <= TIMER_MS_MAX) return setTimeout(run, leftMs)
-    return setTimeout(() => (this.#timeout = this.#inSteps(run, leftMs - TIMER_MS_MAX)), TIMER_MS_MAX)
-  }
-}
-
 export const SYSTEM_CLOCK: Clock = {
   nowMs: () => performance.now(),
   random: () => Math.random(),
   moment: () => ({ nowMs: performance.now(), random: Math.random() }),
   soon: (run) => void setImmediate(run),
-  later: (run, delayMs) => new SystemTimer(run, delayMs),
+  later(run, delayMs) {
+    if (delayMs > TIMER_MS_MAX) return laterInSteps(run, delayMs)
+    const timer = setTimeout(run, delayMs)
+    return { cancel: () => clearTimeout(timer) }
+  },
+}
+
+function laterInSteps(run: () => void, delayMs: number): Timer {
+  let timer = SYSTEM_CLOCK.later(
+    () => (timer = SYSTEM_CLOCK.later(run, delayMs - TIMER_MS_MAX)),
+    TIMER_MS_MAX,
+  )
+  return { cancel: () => timer.cancel() }
 }
 
 export function sleep(clock: Timers, delayMs: number): Promise<void> {

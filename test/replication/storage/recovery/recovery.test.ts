@@ -11,12 +11,7 @@ import {
   runKey,
 } from '../../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../../src/replication/storage/log-store.ts'
-import {
-  MemoryNotes,
-  memoryDisk,
-  openMemoryStore,
-  type MemoryDisk,
-} from '../../../support/memory/log-store.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../support/memory/log-store.ts'
 import { MemoryKeyValue } from '../../../support/memory/key-value.ts'
 import type { StoreTuning } from '../../../../src/replication/storage/options.ts'
 import { encodeFloor, readFloor } from '../../../../src/replication/storage/index/rows.ts'
@@ -50,7 +45,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
     journal: await journal.crash(() => false, 0),
     index: await index.crash((at) => lost.includes(at), Infinity),
     identity: disk.identity,
-    notes: new MemoryNotes(),
+    notes: memoryDisk().notes,
   })
   return { ...(await startStore(files, tuning)), journal, index, crash }
 }
