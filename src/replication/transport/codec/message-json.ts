@@ -42,12 +42,13 @@ const base64 = z
   .prefault('')
 
 const KIND_NAMES = Object.keys(ENTRY_KIND) as (keyof typeof ENTRY_KIND)[]
+const kindName = z.codec(z.enum(KIND_NAMES), z.number(), {
+  decode: (name) => ENTRY_KIND[name],
+  encode: (number) => KIND_NAMES.find((name) => ENTRY_KIND[name] === number)!,
+})
 const entry = z.strictObject({
   slot: count,
-  kind: z.codec(z.enum(KIND_NAMES, mustBe(`one of ${KIND_NAMES.join(', ')}`)), z.number(), {
-    decode: (name) => ENTRY_KIND[name],
-    encode: (number) => KIND_NAMES.find((name) => ENTRY_KIND[name] === number)!,
-  }),
+  kind: z.union([kindName, z.literal(Object.values(ENTRY_KIND))], mustBe(`one of ${KIND_NAMES.join(', ')}`)),
   origin: ballot,
   recordCount: word,
   body: base64,
