@@ -52,7 +52,15 @@ async function main(): Promise<void> {
   await symlink(dirname(MAIN), build)
   const urls = cluster.brokers().map(({ url }) => url)
   const workers = paths.from === undefined ? undefined : new JobWorkers(urls, TOPIC)
-  const load: Load = { stopping: undefined, isOver: false, latenciesMs: [], failures: [], sentCount: 0, acknowledged: [], workers }
+  const load: Load = {
+    stopping: undefined,
+    isOver: false,
+    latenciesMs: [],
+    failures: [],
+    sentCount: 0,
+    acknowledged: [],
+    workers,
+  }
   try {
     await call(cluster.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: PARTITIONS }))
     await workers?.start()

@@ -59,27 +59,40 @@ export class JobWorkers {
     return counts.join(', ')
   }
 
-  /** Throws unless all have finished these jobs, and the groups have nothing left. Returns what they have parked. */
+  /** Throws unless each of these jobs is done or parked, and the groups have nothing left. Returns a summary. */
   async check(jobs: readonly number[]): Promise<string> {
     assert.deepEqual(this.#errors, [])
     for (const [name, { seen, done }] of this.#tallies) {
       const open = jobs.filter((job) => !done.has(job) && !(failsAlways(job) && seen.has(job)))
       assert.equal(open.length, 0, `${name} has not finished ${open.length} jobs, such as ${open[0]}`)
     }
-    const counts = [`${jobs.filter(failsAlways).length} jobs always fail`]
-    for (const name of Object.keys(GROUPS)) {
+    const hopeless = jobs.filter(failsAlways)
+    const counts = [`${hopeless.length} jobs always fail`]
+    for (const [name, { config }] of Object.entries(GROUPS)) {
       const { body } = await call(this.#urls[0]!, this.#pathOf(name))
       assert.deepEqual([body['lag'], body['lost']], [0, 0], `${name}: ${JSON.stringify(body)}`)
-      counts.push(`${name} has parked ${Number(body['parked'])}`)
+      const parked = await ('deadLetterTopic' in config ? this.#deadLetters() : this.#parked(name))
+      const forgotten = hopeless.filter((job) => !parked.includes(job))
+      assert.equal(forgotten.length, 0, `${name} has not parked the jobs ${forgotten.join(', ')}`)
+      counts.push(`${name} has parked ${parked.length}`)
     }
-    const { body } = await call(this.#urls[0]!, `/v1/topics/${DEAD_LETTERS}`)
-    const [copies] = body['partitions'] as { highWatermark: number }[]
-    return [...counts, `${copies!.highWatermark} dead letters`].join(', ')
+    return counts.join(', ')
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
     await Promise.all(this.#running)
+  }
+
+  async #parked(group: string): Promise<number[]> {
+    const { body } = await call(this.#urls[0]!, `${this.#pathOf(group)}/parked?limit=1000`)
+    return (body['items'] as { text: string }[]).map(({ text }) => Number(text))
+  }
+
+  async #deadLetters(): Promise<number[]> {
+    const jobs: number[] = []
+    for await (const { text } of this.#client.stream(DEAD_LETTERS)) jobs.push(Number(text))
+    return jobs
   }
 
   #pathOf(group: string): string {
@@ -89,7 +102,9 @@ export class JobWorkers {
   #run(name: string, consume: (tally: Tally) => Promise<unknown>): void {
     const tally = { seen: new Set<number>(), done: new Set<number>(), repeats: 0 }
     this.#tallies.set(name, tally)
-    this.#running.push(consume(tally).catch((error: unknown) => this.#errors.push(`${name}: ${String(error)}`)))
+    this.#running.push(
+      consume(tally).catch((error: unknown) => this.#errors.push(`${name}: ${String(error)}`)),
+    )
   }
 
   /** The workers of a group prefer different brokers. */

@@ -1,11 +1,13 @@
 /**
  * What each feature level adds to the replicated data (docs/upgrades.md). A broker proposes such data only when the
  * cluster's active level, `metadata.level`, allows it. Add one level per release that needs one.
- * Level 2 is not released yet, so new features still go into it.
+ * Brokers of commit e0c1003c claim level 2, so that level is closed. Level 3 is not released yet, so new features still
+ * go into it. test/services/levels/replicated-data.test.ts lists what each level may write.
  */
 const FEATURE_LEVELS = {
   1: 'Topics, records, operations and steps of append time.',
-  2: 'Access control, consumer groups, checkpoints of the metadata, the topic setting `partitioner`, topic names that begin with `_`, binary keys and headers, `Producer-Gaps`, remembered replication factors, rebalancing, the cluster’s name, and capitals in header names.',
+  2: 'Access control, consumer groups, checkpoints of the metadata, the topic setting `partitioner`, topic names that begin with `_`, binary keys and headers, `Producer-Gaps`, and capitals in header names.',
+  3: 'Remembered replication factors, rebalancing, the cluster’s name, logins, claims and further algorithms of issuers, and for consumer groups: time and rate limits, longer retry delays, actions on records, and backlogs of keys.',
 } as const
 
 export type FeatureLevel = keyof typeof FEATURE_LEVELS

@@ -1,8 +1,15 @@
-import { configError, groupConfigDiffers, hasCode } from '../../base/errors.ts'
+import { configError, groupConfigDiffers, hasCode, requireLevel } from '../../base/errors.ts'
 import type { AlteredGroup, ConsumerGroups, GroupChange, GroupRef, RecordQuery } from './port/groups.ts'
-import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
+import {
+  defaultGroupConfig,
+  groupConfigProblem,
+  groupDifferences,
+  groupSettings,
+  GROUP_RULES_LEVEL,
+  requireSettingsAt,
+} from './port/settings.ts'
 import type { GroupInfo, RecordAction, RecordState } from './port/status.ts'
-import { groupNotFound, overloaded } from './coordinator/errors.ts'
+import { groupNotFound, overloaded, requireVerdict } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/record-list.ts'
 import { describeGroup } from './coordinator/status.ts'
@@ -83,15 +90,17 @@ export class Administration {
 
   async find(ref: GroupRef): Promise<GroupInfo | undefined> {
     try {
-      return await this.#shards.call(ref, this.#calls.find, groupKey(ref))
+      const group = await this.#shards.call(ref, this.#calls.find, groupKey(ref))
+      // An older coordinator knows fewer settings.
+      return group && { ...group, config: groupSettings.merge(defaultGroupConfig(group.mode), group.config) }
     } catch (error) {
       if (!hasCode(error, 'group-not-found')) throw error
       return undefined
     }
   }
 
-  describe(ref: GroupRef) {
-    return this.#shards.call(ref, this.#calls.describe, groupKey(ref))
+  async describe(ref: GroupRef) {
+    return requireVerdict(await this.#shards.call(ref, this.#calls.describe, groupKey(ref)))
   }
 
   lagSamples(ref: GroupRef) {
@@ -100,6 +109,7 @@ export class Administration {
 
   /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */
   async alter(ref: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup> {
+    requireSettingsAt(this.#host.metadata.level, change.config ?? {})
     await this.#host.ends.check(ref.topic, change.seek ?? [])
     await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)
     for (let attempt = 0; attempt < ALTER_ATTEMPTS_MAX; attempt++) {
@@ -129,6 +139,7 @@ export class Administration {
 
   async act(ref: GroupRef, action: RecordAction, records: ActRequest['records']): Promise<number> {
     const { id } = await this.#mustFind(ref)
+    requireLevel(this.#host.metadata.level, GROUP_RULES_LEVEL, 'An action on records')
     const request = { key: groupKey({ ...ref, id }), request: this.#host.newId(), action, records }
     return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
@@ -139,6 +150,7 @@ export class Administration {
     await this.#host.ends.check(ref.topic, starts)
     await this.#checkCycle(ref.topic, config.deadLetterTopic)
     await this.#createShards()
+    requireSettingsAt(this.#host.metadata.level, config)
     const { topicId, name, partitions } = groupKey(ref)
     const request = this.#host.newId()
     try {

@@ -2,7 +2,7 @@ import type { Traffic } from '../../base/observability/traffic.ts'
 import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
-import { GROUP_LIMITS } from './port/settings.ts'
+import { GROUP_LIMITS, termsOf } from './port/settings.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import { ignoreExpected } from './coordinator/errors.ts'
@@ -189,15 +189,16 @@ export class Deliveries {
     if (records.length < lease.attempts.length)
       await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)
     if (failure !== undefined && records.length === 0) throw failure
+    const terms = lease.terms ?? termsOf(group)
     // The two brokers' clocks can drift apart during a long wait.
-    const leaseMs = Math.min(lease.terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
+    const leaseMs = Math.min(terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
     if (records.length === 0 || leaseMs <= 0) return undefined
     const delivery = encodeToken(ref, { group: group.id, delivery: lease.delivery, runs: read })
     return {
       delivery,
       leaseMs,
       records,
-      terms: lease.terms,
+      terms,
       why: undefined,
       lost,
       isIsolated: lease.isIsolated,

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import type { MetadataCommand } from '../../../src/services/metadata/machine/commands.ts'
-import { decodeCommand, encodeProposal } from '../../../src/services/metadata/machine/commands.ts'
+import {
+  decodeCommand,
+  encodeProposal,
+  type MetadataCommand,
+} from '../../../src/services/metadata/machine/commands.ts'
+import { ALGORITHMS } from '../../../src/services/access/issuers.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { DEFAULT_TOPIC_CONFIG, TOPIC_SETTINGS } from '../../../src/base/topic-settings.ts'
@@ -104,6 +108,38 @@ test('below its level, a setting is omitted if it has its default and rejected o
 
 test('a command is not proposed below its level', () => {
   assert.throws(() => encodeProposal({ kind: 'deleteTopic', name: 'a' }, 0), { code: 'upgrade-unfinished' })
+})
+
+test('level 2 gets no command or field that brokers of commit e0c1003c would stop at', () => {
+  const common = { kind: 'jwt', name: 'corp', version: 'v1', rules: [], blocked: [], algorithms: [] }
+  const issuer = { ...common, issuer: 'https://corp.example', audience: 'synod' }
+  const fields = [
+    { audience: ['a'] },
+    { algorithms: ['ES384'] },
+    { audienceClaim: 'a' },
+    { subjectClaim: 'a' },
+    { login: { clientId: 'a' } },
+  ]
+  const commands = [
+    { kind: 'renameCluster', name: 'a' },
+    { kind: 'startOperation', requestId: 'r', startedAtMs: 1, wish: { kind: 'rebalance', steps: 1 } },
+    { kind: 'abandonChange', operation: 'op1', group: 1, reverts: true },
+    ...fields.map((field) => ({ kind: 'putIssuer', issuer: { ...issuer, ...field } })),
+  ] as MetadataCommand[]
+  for (const command of commands) {
+    assert.throws(() => encodeProposal(command, 2), { code: 'upgrade-unfinished' })
+    assert.deepEqual(decodeCommand(encodeProposal(command, 3)), command)
+  }
+  const withAll = { kind: 'putIssuer', issuer: { ...issuer, algorithms: ALGORITHMS } } as MetadataCommand
+  assert.match(
+    Buffer.from(encodeProposal(withAll, 2)).toString(),
+    /\["ES256","EdDSA","Ed25519","RS256","PS256"\]/,
+  )
+  const move = { kind: 'changeReplicas', operation: 'op1', group: 1, configuration: 1, target: [1] }
+  for (const command of [move, { kind: 'putIssuer', issuer }] as MetadataCommand[]) {
+    const proposed = command.kind === 'changeReplicas' ? { ...command, keepsFactor: true as const } : command
+    assert.deepEqual(decodeCommand(encodeProposal(proposed, 2)), command)
+  }
 })
 
 test('a batch with an unknown flag is never skipped', () => {

@@ -3,6 +3,7 @@ import { hasCode, SynodError } from '../../../base/errors.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { recordIndex } from '../../log/batches/offsets.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
+import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -68,8 +69,12 @@ export class DeadLetters {
       const { partition, offset } = record
       try {
         await this.#copy(group, record, source, target)
-        const runs = [[partition, offset, 1] as const]
-        await leadership.submit({ kind: 'act', group: group.id, request: newId(), action: 'dismiss', runs })
+        const to = { group: group.id, request: newId() }
+        await leadership.submit(
+          leadership.machine.level < GROUP_RULES_LEVEL
+            ? { kind: 'unpark', ...to, dismiss: [{ partition, offset }] }
+            : { kind: 'act', ...to, action: 'dismiss', runs: [[partition, offset, 1]] },
+        )
       } catch (error) {
         if (!hasCode(error, 'offset-trimmed')) throw error
         const logs = [{ partition, start: error.facts['logStart'] as number }]

@@ -6,6 +6,7 @@ import type { Clock } from '../../../base/time/clock.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
+import type { Metadata } from '../../metadata/machine/metadata.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ConsumedTopics, TopicKey } from '../consumed/consumed-topics.ts'
 import type { LogEnds } from '../consumed/log-ends.ts'
@@ -13,6 +14,7 @@ import { isRefusal, type ShardCommand, type Results } from '../machine/commands.
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
+import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import { groupNotFound } from './errors.ts'
 import { ShardTime, type Alarm } from './shard-time.ts'
 import type { Shard } from './shard.ts'
@@ -27,6 +29,7 @@ export interface CoordinatorHost {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
+  readonly metadata: Pick<Metadata, 'level' | 'brokers'>
   readonly log: PartitionLog
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
@@ -81,7 +84,8 @@ export class ShardLeadership {
   /** Commands enter the log in the order of the calls. Errors: the machine's refusal, and those of `Replica.propose`. */
   async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
-    const applied = await this.#shard.propose(encodeCommands([command]), COMMAND_TIMEOUT_MS)
+    const marked = this.machine.level < GROUP_RULES_LEVEL ? { ...command, isShared: true } : command
+    const applied = await this.#shard.propose(encodeCommands([marked]), COMMAND_TIMEOUT_MS)
     const result = applied.result.results[0]!
     if (!isRefusal(result)) return result as Results[Own['kind']]
     const facts = result.error === 'group-not-found' ? { deleted: true } : (result.facts ?? {})

@@ -57,5 +57,7 @@ export function digestOf(state: MemberState): number {
     own.isBackingOff,
     own.releaseInMs === undefined,
   ])
-  return crc32(JSON.stringify([state.paused, state.leaseMs, state.timeoutMs, partitions]))
+  // Without a time limit, brokers of feature level 2 get the same digest. Otherwise no heartbeat would ever wait.
+  const limit = typeof state.timeoutMs === 'number' ? [state.timeoutMs] : []
+  return crc32(JSON.stringify([state.paused, state.leaseMs, ...limit, partitions]))
 }

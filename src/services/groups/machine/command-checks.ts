@@ -66,7 +66,9 @@ const runs =
     list(run)(value) && (value as RecordRun[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
 
 /** The type demands a check for every field. An invalid `group` simply matches no group. */
-const SHAPES: { [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check> } = {
+export const COMMAND_SHAPES: {
+  [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check>
+} = {
   create: {
     request,
     topicId: text(NAME_BYTES_MAX),
@@ -87,7 +89,7 @@ const SHAPES: { [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind'
   deleteTopic: { topicId: text(NAME_BYTES_MAX) },
   grow: { partitions: partitionCount },
   trim: { logs: list(object(LOG)) },
-  tick: {},
+  tick: { state: optional(text(Infinity)), level: optional(natural) },
   recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
   lease: {
     request,
@@ -106,6 +108,7 @@ const SHAPES: { [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind'
     delayMs: duration,
     extend: flag,
     unlessRepeated: flag,
+    isShared: flag,
   },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
@@ -123,15 +126,16 @@ const SHAPES: { [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind'
     release: optional(list(object(CLAIM))),
     extend: optional(list(object(CLAIM))),
     silent: optional(list(object({ ...CLAIM, endOffset: natural, isAlone: oneOf(true, false) }))),
+    isShared: flag,
   },
 }
 
 export function isCommandKind(kind: string): boolean {
-  return Object.hasOwn(SHAPES, kind)
+  return Object.hasOwn(COMMAND_SHAPES, kind)
 }
 
 export function checkCommand(command: ShardCommand): ShardRefusal | undefined {
-  const field = invalidField(SHAPES[command.kind], command)
+  const field = invalidField(COMMAND_SHAPES[command.kind], command)
   if (field === undefined) return undefined
   return {
     error: 'invalid-field',

@@ -28,6 +28,11 @@ interface ToGroup<Kind> {
   readonly group: number
 }
 
+export interface WorkerReport {
+  /** Only below `GROUP_RULES_LEVEL`: the coordinator has shared its state, so its ids and fences are those of this replica. */
+  readonly isShared?: boolean | undefined
+}
+
 export interface CreateCommand {
   readonly kind: 'create'
   /** Drawn once per call, like every `request`. It identifies repetitions. */
@@ -63,7 +68,8 @@ export interface LeaseCommand extends ToGroup<'lease'> {
 }
 
 /** Works in both modes. If a record is named twice, `nack` wins over `release`, and `release` over `ack`. */
-export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
+export interface SettleCommand
+  extends ToGroup<'settle'>, WorkerReport, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
   readonly delivery: number
   /** The records that the client received, from its token. Named records outside them are reported as lost. */
   readonly runs: readonly RecordRun[]
@@ -117,7 +123,7 @@ export interface LeaveCommand extends ToGroup<'leave'> {
 }
 
 /** The caller checks that no offset is beyond the end of the log. */
-export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
+export interface CommitCommand extends ToGroup<'commit'>, WorkerReport, MemberCommit {
   readonly member: string
 }
 
@@ -125,6 +131,15 @@ export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
 export interface RecoverCommand {
   readonly kind: 'recover'
   readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]
+}
+
+/** Saves the time. The other fields belong to this command because brokers of level 2 ignore fields, but stop at a new kind. */
+export interface TickCommand {
+  readonly kind: 'tick'
+  /** Replaces the whole state. See state-copy.ts. */
+  readonly state?: string | undefined
+  /** The cluster's feature level. */
+  readonly level?: number | undefined
 }
 
 export type GroupCommand =
@@ -146,7 +161,7 @@ export type ShardCommand =
   | CreateCommand
   | RecoverCommand
   | { readonly kind: 'deleteTopic'; readonly topicId: string }
-  | { readonly kind: 'tick' }
+  | TickCommand
 
 export type WhyEmpty = NonNullable<Fetched['why']>
 

@@ -74,10 +74,8 @@ export class GroupMembership {
     return {}
   }
 
-  commit(
-    group: ConsumerGroup,
-    { member, positions = [], failed = [], release = [], extend = [], silent = [] }: CommitCommand,
-  ): ResultOf<'commit'> {
+  commit(group: ConsumerGroup, command: CommitCommand): ResultOf<'commit'> {
+    const { member, positions = [], failed = [], release = [], extend = [], silent = [] } = command
     const partitions = this.#partitions
     const fenced = new Set<number>()
     const claimed = (claim: PartitionClaim): GroupPartition | undefined => {
@@ -85,16 +83,22 @@ export class GroupMembership {
       if (partition === undefined) fenced.add(claim.partition)
       return partition
     }
+    // Positions and failures are facts. Without them, this replica would miss the records that the coordinator parks.
+    const reported = (claim: PartitionClaim): GroupPartition | undefined => {
+      const partition = group.partitions[claim.partition]
+      const isTrusted = this.#state.mayHaveDrifted(command) && partition?.owner !== undefined
+      return isTrusted && claim.fence >= partition.seekFence ? partition : claimed(claim)
+    }
     // A failure below raises the fence, which must not cancel a release in the same command.
     const released = release.map(claimed)
     for (const position of positions) {
-      const partition = claimed(position)
+      const partition = reported(position)
       if (partition === undefined) continue
       partitions.skipTo(partition, position.logStart ?? 0)
       partitions.commit(partition, position.nextOffset)
     }
     for (const failure of failed) {
-      const partition = claimed(failure)
+      const partition = reported(failure)
       if (partition === undefined || failure.offset < partition.next) continue
       partitions.commit(partition, failure.offset)
       partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })

@@ -38,7 +38,7 @@ export class RecordActions {
     })
   }
 
-  /** Only brokers of commit e0c1003c write this command. */
+  /** Coordinators write this command only below `GROUP_RULES_LEVEL`. */
   unpark(group: ConsumerGroup, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
     const apply = (action: RecordAction, chosen: readonly RecordId[] | 'all') =>
       this.#applyTo(group, action, chosen === 'all' ? parkedRecords(group, Infinity) : chosen)

@@ -4,7 +4,7 @@ import type { Row } from '../../../replication/replica/state-machine.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { defaultGroupConfig, groupSettings } from '../port/settings.ts'
 import type { OpenRecord } from './open-records.ts'
-import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
+import { CHUNK_OFFSETS, FIRST_LEVEL, type ShardState } from './shard-state.ts'
 import {
   newGroup,
   sortedById,
@@ -30,8 +30,8 @@ const PREFIX = {
 
 /** The order is stored on disk: add fields only at the end. */
 // prettier-ignore
-const FIELDS = {
-  shard: ['now', 'serial'] satisfies (keyof ShardState)[],
+export const ROW_FIELDS = {
+  shard: ['now', 'serial', 'level'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
     'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof ConsumerGroup)[],
   member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof StoredMember)[],
@@ -51,7 +51,9 @@ type Records = ReadonlyMap<number, OpenRecord>
 
 export class ShardRows {
   readonly #state: ShardState
-  #stored: Pick<ShardState, 'now' | 'serial' | 'tombstones'>
+  #stored: Pick<ShardState, 'now' | 'serial' | 'level' | 'tombstones'>
+  /** The changes that turn the rows of a replaced state into those of this one. */
+  #replacing: Row[] | undefined
 
   /** Loads the rows, in any order, into an empty state. */
   constructor(state: ShardState, rows: readonly Row[]) {
@@ -64,27 +66,37 @@ export class ShardRows {
     this.#stored = markClean(state)
   }
 
+  /** The next `takeChanged` also deletes the rows of `former`, and writes all rows of this state. */
+  replace(former: ShardRows): void {
+    const deleted = [...former.takeChanged(), ...former.all()].map(({ key }) => ({ key, value: undefined }))
+    this.#replacing = [...deleted, ...this.all()]
+  }
+
   takeChanged(): Row[] {
     const state = this.#state
-    const { now, serial, tombstones } = this.#stored
+    const { now, serial, level, tombstones } = this.#stored
     const rows: Row[] = []
-    if (state.now !== now || state.serial !== serial) rows.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
+    if (state.now !== now || state.serial !== serial || state.level !== level)
+      rows.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
     // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
     const latest = new Map(Array.from(state.dirty, ([entity, exists]) => [keyOf(entity), exists && entity]))
     for (const [key, entity] of latest)
-      rows.push(row(key, entity ? pack(entity, FIELDS[entity.kind]) : undefined))
+      rows.push(row(key, entity ? pack(entity, ROW_FIELDS[entity.kind]) : undefined))
     for (const [partition, chunks] of state.dirtyChunks)
       for (const chunk of chunks) rows.push(chunkRow(partition, partition.records?.byOffset, chunk))
     this.#stored = markClean(state)
-    return rows
+    const replacing = this.#replacing
+    this.#replacing = undefined
+    return replacing === undefined ? rows : lastOfEachKey([...replacing, ...rows])
   }
 
   /** Copies the fields now, and encodes them when the caller iterates. Equal states give the same rows in the same order. */
   all(): Iterable<Row> {
     const state = this.#state
     const head: Row[] = []
-    if (state.now > 0 || state.serial > 0) head.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
+    if (state.now > 0 || state.serial > 0 || state.level > FIRST_LEVEL)
+      head.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones.length > 0) head.push(row(PREFIX.tombstones, state.tombstones))
     const entities: [Entity, Values][] = []
     const open: [GroupPartition, Records][] = []
@@ -98,7 +110,7 @@ export class ShardRows {
           [...(backlogs?.values() ?? [])].sort((a, b) => a.key - b.key),
         ),
       ])
-        entities.push([entity, pack(entity, FIELDS[entity.kind])])
+        entities.push([entity, pack(entity, ROW_FIELDS[entity.kind])])
       for (const partition of group.partitions)
         if (partition.records !== undefined) open.push([partition, new Map(partition.records.byOffset)])
     }
@@ -115,10 +127,14 @@ export class ShardRows {
   }
 }
 
-function markClean({ dirty, dirtyChunks, now, serial, tombstones }: ShardState) {
+function markClean({ dirty, dirtyChunks, now, serial, level, tombstones }: ShardState) {
   dirty.clear()
   dirtyChunks.clear()
-  return { now, serial, tombstones }
+  return { now, serial, level, tombstones }
+}
+
+function lastOfEachKey(rows: readonly Row[]): Row[] {
+  return [...new Map(rows.map((each) => [asBuffer(each.key).toString(), each])).values()]
 }
 
 function keyOf(entity: Entity): string {
@@ -139,14 +155,14 @@ function chunkRow({ group, index }: GroupPartition, records: Records | undefined
     const offset = chunk * CHUNK_OFFSETS + step
     const record = records?.get(offset)
     if (record !== undefined && previous !== undefined && isSame(record, previous)) spans.at(-1)![1]++
-    else if (record !== undefined) spans.push([offset, 1, pack(record, FIELDS.record)])
+    else if (record !== undefined) spans.push([offset, 1, pack(record, ROW_FIELDS.record)])
     previous = record
   }
   return row(`${PREFIX.chunk}${group.id}/${index}/${chunk}`, spans.length > 0 ? spans : undefined)
 }
 
 function isSame(a: OpenRecord, b: OpenRecord): boolean {
-  return a === b || FIELDS.record.every((field) => a[field] === b[field])
+  return a === b || ROW_FIELDS.record.every((field) => a[field] === b[field])
 }
 
 function pack(source: object, fields: readonly string[]): Values {
@@ -173,20 +189,20 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
   const group = state.groups.get(groupId)!
   switch (prefix) {
     case PREFIX.shard:
-      Object.assign(state, unpack(values, FIELDS.shard))
+      Object.assign(state, unpack(values, ROW_FIELDS.shard.slice(0, values.length)))
       return
     case PREFIX.tombstones:
       state.tombstones = values as string[]
       return
     case PREFIX.group: {
       // An earlier version may have stored fewer fields and settings.
-      const fields = unpack<ConsumerGroup>(values, FIELDS.group.slice(0, values.length))
+      const fields = unpack<ConsumerGroup>(values, ROW_FIELDS.group.slice(0, values.length))
       const config = groupSettings.merge(defaultGroupConfig(fields.mode), fields.config)
       return state.addGroup(Object.assign(newGroup(fields), fields, { config }))
     }
     case PREFIX.member:
       return state.addMember({
-        ...unpack<StoredMember>(values, FIELDS.member),
+        ...unpack<StoredMember>(values, ROW_FIELDS.member),
         kind: 'member',
         group,
         partitions: new Set(),
@@ -195,13 +211,13 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       if (index >= group.partitions.length) state.addPartitions(group, index + 1)
       const partition = Object.assign(
         group.partitions[index]!,
-        unpack<GroupPartition>(values, FIELDS.partition),
+        unpack<GroupPartition>(values, ROW_FIELDS.partition),
       )
       if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
       return state.save(partition)
     }
     case PREFIX.delivery: {
-      const fields = unpack<Delivery>(values, FIELDS.delivery)
+      const fields = unpack<Delivery>(values, ROW_FIELDS.delivery)
       return state.addDelivery({
         ...fields,
         leasedAt: fields.leasedAt ?? fields.expiresAt,
@@ -210,10 +226,10 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       })
     }
     case PREFIX.backlog:
-      return state.addBacklog({ ...unpack<Backlog>(values, FIELDS.backlog), kind: 'backlog', group })
+      return state.addBacklog({ ...unpack<Backlog>(values, ROW_FIELDS.backlog), kind: 'backlog', group })
     case PREFIX.chunk:
       for (const [first, count, packed] of values as Span[]) {
-        const record = unpack<OpenRecord>(packed, FIELDS.record)
+        const record = unpack<OpenRecord>(packed, ROW_FIELDS.record)
         for (let step = 0; step < count; step++)
           state.setRecord(group.partitions[index]!, first + step, record)
       }

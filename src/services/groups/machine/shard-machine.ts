@@ -17,6 +17,7 @@ import {
   type ResultOf,
   type RecordRun,
   type SettleCommand,
+  type TickCommand,
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { ConsumerGroupAdmin } from './group-admin.ts'
@@ -32,6 +33,7 @@ import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns } from './runs.ts'
 import { ShardState } from './shard-state.ts'
+import { decodeStateCopy } from './state-copy.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
@@ -76,6 +78,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   /** The shard time of the last entry, in milliseconds. */
   get now(): number {
     return this.#parts.state.now
+  }
+
+  /** The feature level of the shard, which follows that of the cluster. */
+  get level(): number {
+    return this.#parts.state.level
   }
 
   /** The shard time at which a `tick` will change something. Retries in a queue need none: see `availability`. */
@@ -172,7 +179,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
 
   #execute(command: ShardCommand): ResultOf {
     const { state, admin, membership } = this.#parts
-    if (command.kind === 'tick') return {}
+    if (command.kind === 'tick') return this.#tick(command)
     if (command.kind === 'create') return admin.create(command)
     if (command.kind === 'deleteTopic') {
       admin.deleteTopic(command.topicId)
@@ -193,6 +200,18 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       state.save(group)
     }
     return result
+  }
+
+  /** No coordinator runs while the state is replaced, so nothing refers to the former groups. */
+  #tick({ state: copy, level = 0 }: TickCommand): ResultOf<'tick'> {
+    if (copy !== undefined) {
+      const { rows } = this.#parts
+      this.restore(decodeStateCopy(copy))
+      this.#parts.rows.replace(rows)
+    }
+    const { state } = this.#parts
+    state.level = Math.max(state.level, level)
+    return {}
   }
 
   #executeIn(group: ConsumerGroup, command: GroupCommand): ResultOf {

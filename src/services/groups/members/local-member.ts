@@ -131,7 +131,8 @@ export class LocalMember implements GroupMember, Beating {
     if (beat.instance !== this.#id.instance || slot < this.#latest.slot) return
     this.#latest = report
     if (typeof state !== 'string') {
-      const { paused, leaseMs, timeoutMs } = state
+      const { paused } = state
+      const { leaseMs, timeoutMs } = termsOf(state)
       if (beat.client !== 'silent') {
         this.#renewedAtMs = Math.max(this.#renewedAtMs, sentAtMs)
         this.#leaseEndMs = Math.max(this.#leaseEndMs, sentAtMs + SAFE_SHARE * leaseMs)

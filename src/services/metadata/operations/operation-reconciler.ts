@@ -135,6 +135,7 @@ export class OperationReconciler {
       const { group, change } = placement
       if (change === undefined || !newBrokersOf(placement).some((broker) => gone.includes(broker))) continue
       const reverts = change.phase === 'switching' && ({ reverts: true } as const)
+      if (reverts && metadata.level < REPLICATION_FACTOR_LEVEL) continue
       await metadataGroup.submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
     }
   }

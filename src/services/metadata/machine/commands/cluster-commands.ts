@@ -30,7 +30,7 @@ const formCluster = defineCommand({
 
 const renameCluster = defineCommand({
   kind: 'renameCluster',
-  level: 2,
+  level: 3,
   effect: 'idempotent',
   needs: 'admin',
   fields: { name: z.string().regex(CLUSTER_NAME) },

@@ -11,7 +11,7 @@ import type { Tables } from '../tables/tables.ts'
 
 export const REPLICATION_FACTOR_MAX = 7
 /** From this level on, partitions remember their replication factor, and operations restore and rebalance replicas. */
-export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 2
+export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 3
 
 const whole = z.int().min(0)
 const broker = z.int().min(1).max(0xffff).transform(brokerId)
