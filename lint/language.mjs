@@ -31,6 +31,7 @@ const RULES = [
 ]
 const EVERYTHING = [
   'README.md',
+  'ARCHITECTURE.md',
   'CONTRIBUTING.md',
   'CHANGELOG.md',
   'docs',

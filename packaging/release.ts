@@ -62,6 +62,6 @@ runCommand(() => {
   }
   runProgram('npm', ['publish', `./${tarball}`, '--tag', version.includes('-') ? 'next' : 'latest'])
   process.stdout.write(
-    `\nPublished synod ${version} on npm. CONTRIBUTING.md#releasing lists the remaining steps.\n`,
+    `\nPublished synod ${version} on npm. docs/internals/releasing.md lists the remaining steps.\n`,
   )
 })

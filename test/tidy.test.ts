@@ -143,14 +143,12 @@ describe('the house', () => {
     )
   })
 
-  test('shows every folder of src in the map of CONTRIBUTING.md', () => {
-    const folders = readdirSync('src', { withFileTypes: true }).filter((entry) => entry.isDirectory())
-    assert.deepEqual(
-      folders
-        .filter(({ name }) => !text('CONTRIBUTING.md').includes(`\`src/${name}\``))
-        .map(({ name }) => name),
-      [],
-    )
+  test('exports no name from two modules', () => {
+    const names = sources.flatMap((path) => [
+      ...new Set(text(path).match(/(?<=^export (?:abstract |async )?(?:class|const|function\*?|interface|type) )\w+/gm)),
+    ])
+    assert.ok(names.length > 1_000)
+    assert.deepEqual(names.toSorted().filter((name, index, sorted) => name === sorted[index + 1]), [])
   })
 
   test('has a short design page in each main folder', () => {

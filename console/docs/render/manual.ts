@@ -25,6 +25,8 @@ const OWN_PAGE = /^http:\/\/localhost:8080(?=\/(docs|console|problems))/
 
 /** A line that is only a link to a file of examples/. */
 const EXAMPLE_LINK = /^\[[^\]]+\]\(((?:\.\.\/)*examples\/[\w/-]+\.\w+)\)$/gm
+/** The reader of these pages has the console itself, and needs no pictures of it. */
+const PICTURE = /^!\[.*\n\n/gm
 const FENCES: Readonly<Record<string, string>> = { mjs: 'js', py: 'python' }
 
 /** In reading order. */
@@ -49,7 +51,7 @@ function withExamples(source: Source): string {
 }
 
 function render(source: Source, all: readonly Source[]): ManualPage {
-  const markdown = withExamples(source)
+  const markdown = withExamples(source).replaceAll(PICTURE, '')
   const ids = new Map<Token, string>()
   const marked = parserFor(source, all, (token) => ids.get(token) ?? '')
   const [first, ...body] = marked.lexer(markdown)

@@ -1,4 +1,4 @@
-// The smallest complete state machine: a replicated counter. CONTRIBUTING.md uses it as its example.
+// The smallest complete state machine: a replicated counter. ARCHITECTURE.md uses it as its example.
 import { z } from 'zod'
 import type { TopicDirectory } from '../../../src/services/metadata/topics.ts'
 import type { InternalTopic } from '../../../src/replication/hosting/group-kind.ts'
