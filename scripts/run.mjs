@@ -1,5 +1,5 @@
 // Builds the project and runs one of its programs. Usage: node scripts/run.mjs KIND [NAME] [ARGUMENT ...]
-import { execSync } from 'node:child_process'
+import { execFileSync, execSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -112,4 +112,4 @@ execSync('npm run --silent build', { stdio: 'inherit' })
 const file = resolve('dist', `${programs[name][0]}.js`)
 process.argv.splice(1, Infinity, file, ...words)
 await import(pathToFileURL(file).href)
-if (name === 'api') execSync('clients/generate.sh', { stdio: 'inherit' })
+if (name === 'api') execFileSync(resolve('clients/generate.sh'), { stdio: 'inherit' })

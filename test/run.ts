@@ -1,6 +1,6 @@
 // Runs the compiled tests and prints the time of each process.
 // Usage: node dist/test/run.js [--long] [--concurrency N] [PATH_PREFIX ...]
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { run } from 'node:test'
@@ -8,29 +8,23 @@ import { spec, type TestEvent } from 'node:test/reporters'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 
-/** Fault injection, fuzzing and scenarios with real brokers are long, except for the smoke tests. Slowest first. */
-const LONG = ['system/flips/', 'system/fuzz/', 'system/chaos/', 'docs/tour', 'system/']
+/** Tests that start other processes. `npm test` runs only the smoke tests among them. */
+const SYSTEM = 'system/'
 const SMOKE = 'system/smoke/'
-/** The simulators run with few seeds in the short suite, and with all seeds and mutants in the long one. */
-const SIMULATORS = ['sim/']
 /** Slow files start first, so that the run does not end with one file running alone. */
 const START_ORDER = [
   'sim/core/sim',
-  'sim/brokers/sim',
-  'sim/brokers/more',
-  ...SIMULATORS,
-  ...LONG,
-  'clients/',
-  'tidy',
-  'replication/transport/',
+  'sim/',
+  'system/cluster/',
+  'system/abuse/',
+  'system/f',
+  SYSTEM,
+  'broker/',
+  'api/',
   '',
 ]
-/** In these folders, loading and warming up the code takes longer than most tests, so the files of a subfolder share a process. */
-const SHARING =
-  /^(api\/http|base\/time|broker|cli|console|consensus|replication|services\/(?!access)\w+|support)\//
-/** A file keeps its own process if it has top-level hooks or `await`, or if it measures or changes the process. */
-const NEEDS_OWN_PROCESS =
-  /^(before|after)\w*\(|^(const .* = )?await |memoryUsage|cpuUsage|node:v8|globalThis/m
+/** Loading and warming up the code takes longer than most tests, so the files of a folder share a process, except these. */
+const OWN_PROCESS = /^(?:sim|system)\/|\.solo\.test\.ts$/
 
 const { values: options, positionals } = parseArgs({
   options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
@@ -38,15 +32,13 @@ const { values: options, positionals } = parseArgs({
 })
 const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
 const isShortSuite = options.long !== true && prefixes.length === 0
-if (isShortSuite) process.env['FEW_SEEDS'] = '1'
+if (isShortSuite) process.env['SEEDS'] = 'few'
 // Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
 delete process.env['NODE_EXTRA_CA_CERTS']
 
 function isSelected(name: string): boolean {
-  const isIn = (list: readonly string[]): boolean => list.some((prefix) => name.startsWith(prefix))
-  if (prefixes.length > 0) return isIn(prefixes)
-  const isLong = isIn(LONG) && !name.startsWith(SMOKE)
-  return isShortSuite ? !isLong : isLong || (isIn(SIMULATORS) && process.env['FEW_SEEDS'] === undefined)
+  if (prefixes.length > 0) return prefixes.some((prefix) => name.startsWith(prefix))
+  return isShortSuite !== (name.startsWith(SYSTEM) && !name.startsWith(SMOKE))
 }
 
 const rank = (name: string): number => START_ORDER.findIndex((prefix) => name.startsWith(prefix))
@@ -59,8 +51,7 @@ if (unmatched !== undefined) throw new Error(`No test file starts with test/${un
 const compiled = (name: string): string => resolve('dist/test', name.replace(/ts$/, 'js'))
 const namesByProcess = new Map<string, string[]>()
 for (const name of names) {
-  const isShared = SHARING.test(name) && !NEEDS_OWN_PROCESS.test(readFileSync(`test/${name}`, 'utf8'))
-  const key = isShared ? `${dirname(name)}/` : name
+  const key = OWN_PROCESS.test(name) ? name : `${dirname(name)}/`
   namesByProcess.set(key, [...(namesByProcess.get(key) ?? []), name])
 }
 

@@ -34,9 +34,19 @@ const modules = [
 const pages = readdirSync('.')
   .filter((name) => name.endsWith('.md'))
   .concat(
-    ['docs', 'src', 'console', 'test', 'spec', 'bench', 'examples', 'openapi', 'packaging'].flatMap(
-      (folder) => filesBelow(folder, '.md'),
-    ),
+    [
+      'docs',
+      'examples',
+      'spec',
+      'src',
+      'console',
+      'test',
+      'spec',
+      'bench',
+      'examples',
+      'openapi',
+      'packaging',
+    ].flatMap((folder) => filesBelow(folder, '.md')),
     ['', ...readdirSync('clients')]
       .map((name) => join('clients', name, 'README.md'))
       .filter((path) => existsSync(path)),
@@ -86,7 +96,9 @@ describe('the house', () => {
     const page = join(tempDir(t), 'planted.md')
     // Assembled here, so that this file passes the check itself.
     writeFileSync(page, `The follower rejects it.\n${['No', 'body'].join('')} leads.\n`)
-    const { status, stdout } = spawnSync(process.execPath, ['lint/language.mjs', page], { encoding: 'utf8' })
+    const { status, stdout } = spawnSync(process.execPath, ['scripts/lint/language.mjs', page], {
+      encoding: 'utf8',
+    })
     assert.equal(status, 1)
     assert.match(stdout, /^\S+planted.md:2: .*Name the component.*\n$/)
   })
@@ -145,10 +157,17 @@ describe('the house', () => {
 
   test('exports no name from two modules', () => {
     const names = sources.flatMap((path) => [
-      ...new Set(text(path).match(/(?<=^export (?:abstract |async )?(?:class|const|function\*?|interface|type) )\w+/gm)),
+      ...new Set(
+        text(path).match(
+          /(?<=^export (?:abstract |async )?(?:class|const|function\*?|interface|type) )\w+/gm,
+        ),
+      ),
     ])
     assert.ok(names.length > 1_000)
-    assert.deepEqual(names.toSorted().filter((name, index, sorted) => name === sorted[index + 1]), [])
+    assert.deepEqual(
+      names.toSorted().filter((name, index, sorted) => name === sorted[index + 1]),
+      [],
+    )
   })
 
   test('has a short design page in each main folder', () => {
@@ -296,7 +315,7 @@ function lint(folder: string): LintReport {
 describe('the linter', () => {
   test('looks at every module and sees each kind of violation', (t) => {
     const folder = tempDir(t)
-    for (const name of ['src', 'lint', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
+    for (const name of ['src', 'scripts', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
       cpSync(name, join(folder, name), { recursive: true })
     symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
     for (const [path, , source] of PLANTED) {

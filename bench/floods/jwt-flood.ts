@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateKey } from '../../src/services/access/keys.ts'
 import { encode, SigningKey } from '../../test/services/access/issuers/test-issuer.ts'
-import { bearer } from '../../test/services/access/secured-cluster.ts'
+import { bearer } from '../../test/system/access/secured-cluster.ts'
 import { launchDev } from '../../test/support/dev-cluster.ts'
 
 const [connections = 1_500, seconds = 10] = process.argv.slice(2).map(Number)

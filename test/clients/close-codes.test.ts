@@ -10,8 +10,21 @@ import { CLOSE_CODE } from '../../src/api/http/ws/socket/close-code.ts'
 const RECORD = { topic: 't', partition: 0, offset: 0, timestamp: '2026-01-31T12:00:00.000Z' }
 /** The first frames of a subscription, each as header and values. */
 const FRAMES = [
-  [{ type: 'subscribed', id: 'a', sid: 'a', epoch: 0, positions: [{ partition: 0, nextOffset: 0 }], cursor: 'c' }, ''],
-  [{ type: 'records', sid: 'a', epoch: 0, records: [{ ...RECORD, form: 'text', size: 5 }], cursor: 'd' }, 'first'],
+  [
+    {
+      type: 'subscribed',
+      id: 'a',
+      sid: 'a',
+      epoch: 0,
+      positions: [{ partition: 0, nextOffset: 0 }],
+      cursor: 'c',
+    },
+    '',
+  ],
+  [
+    { type: 'records', sid: 'a', epoch: 0, records: [{ ...RECORD, form: 'text', size: 5 }], cursor: 'd' },
+    'first',
+  ],
 ] as const
 
 function message([header, values]: (typeof FRAMES)[number]): Buffer {

@@ -7,7 +7,14 @@ import { runAccessCases } from './runner/access-cases.ts'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
 import { runGroupCases } from './runner/group-cases.ts'
-import { execute, isLanguage, LANGUAGES, scriptOf, TOOLCHAIN_MISSING, type Language } from './runner/languages.ts'
+import {
+  execute,
+  isLanguage,
+  LANGUAGES,
+  scriptOf,
+  TOOLCHAIN_MISSING,
+  type Language,
+} from './runner/languages.ts'
 import { runScript } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
@@ -28,7 +35,12 @@ const PARTS = ['checks', 'script', 'groups', 'access', 'examples'] as const
 
 type Subject = Language | 'examples'
 /** Runs cases against brokers of its own, whose data is in the folder. */
-type Suite = (program: string, folder: string, onCase: (result: CaseResult) => void, only: RegExp) => Promise<void>
+type Suite = (
+  program: string,
+  folder: string,
+  onCase: (result: CaseResult) => void,
+  only: RegExp,
+) => Promise<void>
 
 const flag = { type: 'boolean', default: false } as const
 const { values: options, positionals } = parseArgs({
@@ -51,7 +63,8 @@ if (!positionals.every(isLanguage) || !(Number.isInteger(repeats) && repeats > 0
 }
 const languages = LANGUAGES.filter((language) => positionals.length === 0 || positionals.includes(language))
 const named = PARTS.filter((part) => options[part])
-const parts: readonly (typeof PARTS)[number][] = named.length > 0 ? named : options.only === undefined ? PARTS : ['groups', 'access']
+const parts: readonly (typeof PARTS)[number][] =
+  named.length > 0 ? named : options.only === undefined ? PARTS : ['groups', 'access']
 
 const results = new Map<Subject, CaseResult[]>()
 const skipped = new Map<Subject, string>()
@@ -63,11 +76,22 @@ function report(subject: Subject, result: CaseResult): void {
 }
 
 /** Reports a command like a case. Returns whether it has succeeded. */
-async function step(subject: Subject, name: string, ...command: Parameters<typeof execute>): Promise<boolean> {
+async function step(
+  subject: Subject,
+  name: string,
+  ...command: Parameters<typeof execute>
+): Promise<boolean> {
   const startMs = performance.now()
   const { status, output } = await execute(...command)
-  if (status === TOOLCHAIN_MISSING && !options['all-required']) skipped.set(subject, output.split('\n').at(-1)!)
-  else report(subject, { name, isPassed: status === 0, detail: `It ended with ${String(status)}.\n${output}`, tookMs: performance.now() - startMs })
+  if (status === TOOLCHAIN_MISSING && !options['all-required'])
+    skipped.set(subject, output.split('\n').at(-1)!)
+  else
+    report(subject, {
+      name,
+      isPassed: status === 0,
+      detail: `It ended with ${String(status)}.\n${output}`,
+      tookMs: performance.now() - startMs,
+    })
   return status === 0
 }
 
@@ -102,7 +126,10 @@ async function runSuite(language: Language, suite: Suite): Promise<void> {
 const builds = new Map<Language, Promise<boolean>>()
 for (const language of languages) {
   const earlier = Promise.all(builds.values())
-  builds.set(language, earlier.then(() => step(language, 'build', 'sh', [scriptOf(language, 'conformance/prepare')])))
+  builds.set(
+    language,
+    earlier.then(() => step(language, 'build', 'sh', [scriptOf(language, 'conformance/prepare')])),
+  )
 }
 
 async function runSuites(suites: Partial<Record<(typeof PARTS)[number], Suite>>): Promise<void> {
@@ -116,7 +143,8 @@ async function runSuites(suites: Partial<Record<(typeof PARTS)[number], Suite>>)
 async function runCommands(): Promise<void> {
   const isBuilt = await Promise.all(builds.values())
   const built = languages.filter((_, index) => isBuilt[index])
-  if (parts.includes('checks')) for (const language of built) await step(language, 'checks', 'sh', [scriptOf(language, 'check')])
+  if (parts.includes('checks'))
+    for (const language of built) await step(language, 'checks', 'sh', [scriptOf(language, 'check')])
   if (!parts.includes('examples') || built.length === 0) return
   const tests = {
     programs: '../system/examples/examples.test.js',
@@ -135,12 +163,18 @@ process.setMaxListeners(100)
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
 // The cases mostly wait and the commands mostly compute, so these three fill two cores and take about equally long.
-await Promise.all([runSuites({ groups: runGroupCases }), runSuites({ script: runScriptCases, access: runAccessCases }), runCommands()])
+await Promise.all([
+  runSuites({ groups: runGroupCases }),
+  runSuites({ script: runScriptCases, access: runAccessCases }),
+  runCommands(),
+])
 
 console.log('')
 for (const [subject, sentence] of skipped) console.log(`${subject.padEnd(12)}not run: ${sentence}`)
 for (const [subject, all] of results) {
   const failed = all.filter(({ isPassed }) => !isPassed).map(({ name }) => name)
-  console.log(`${subject.padEnd(12)}${all.length - failed.length} of ${all.length} passed${failed.length === 0 ? '' : `. FAILED: ${failed.join(', ')}`}`)
+  console.log(
+    `${subject.padEnd(12)}${all.length - failed.length} of ${all.length} passed${failed.length === 0 ? '' : `. FAILED: ${failed.join(', ')}`}`,
+  )
   if (failed.length > 0) process.exitCode = 1
 }

@@ -17,7 +17,8 @@ function startPython(t: TestContext, cwd: string, args: readonly string[]) {
   const child = spawn(PYTHON, ['-Bu', ...args], { cwd })
   t.after(() => child.kill('SIGKILL'))
   let output = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => (output += data.toString()))
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (data: Buffer) => (output += data.toString()))
   return {
     child,
     output: () => output,
@@ -30,7 +31,10 @@ test('docs/recipes.md', async (t) => {
   const cluster = await startDev(t)
   const folder = tempDir(t)
   for (const { code } of snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['python'])) {
-    const local = code.replaceAll(/http:\/\/localhost:808(\d)/g, (_, index) => cluster.brokers()[Number(index)]!.url)
+    const local = code.replaceAll(
+      /http:\/\/localhost:808(\d)/g,
+      (_, index) => cluster.brokers()[Number(index)]!.url,
+    )
     writeFileSync(join(folder, /^# (\S+)/.exec(code)![1]!), local)
   }
   const python = (...args: string[]) => startPython(t, folder, args)
@@ -39,13 +43,16 @@ test('docs/recipes.md', async (t) => {
     return python('load.py', name).ended
   }
 
-  await t.test('a load continues after a bad row, stores nothing twice, and refuses a changed file', async () => {
-    const half = 'ada,1\nbob,2\neve,3\n'.repeat(15_000)
-    assert.match(await load('a.csv', `${half}ada,oops\n`), /ValueError/)
-    assert.match(await load('a.csv', half + half), /^[1-9]\d+ stored, [1-9]\d+ already there/)
-    assert.equal(await load('a.csv', half + half), '0 stored, 90000 already there\n')
-    assert.match(await load('a.csv', `${half}ada,7\n${half}`), /idempotency-key-reused/)
-  })
+  await t.test(
+    'a load continues after a bad row, stores nothing twice, and refuses a changed file',
+    async () => {
+      const half = 'ada,1\nbob,2\neve,3\n'.repeat(15_000)
+      assert.match(await load('a.csv', `${half}ada,oops\n`), /ValueError/)
+      assert.match(await load('a.csv', half + half), /^[1-9]\d+ stored, [1-9]\d+ already there/)
+      assert.equal(await load('a.csv', half + half), '0 stored, 90000 already there\n')
+      assert.match(await load('a.csv', `${half}ada,7\n${half}`), /idempotency-key-reused/)
+    },
+  )
 
   await t.test('the sums are exact after kill -9 of the consumer', async () => {
     for (let round = 0; round < 5; round++) {

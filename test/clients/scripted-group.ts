@@ -1,6 +1,11 @@
 import type { TestContext } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { createSynodClient, type ClientOptions, type GroupMode, type GroupRecord } from '../../clients/typescript/src/client.ts'
+import {
+  createSynodClient,
+  type ClientOptions,
+  type GroupMode,
+  type GroupRecord,
+} from '../../clients/typescript/src/client.ts'
 import { encodeFrame } from '../../clients/typescript/src/frames.ts'
 
 export const LEASE_MS = 6_000
@@ -30,7 +35,11 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
     }
   }
   const warnings: string[] = []
-  const client = createSynodClient('http://broker', { ...options, WebSocket: Socket, onWarning: (text) => warnings.push(text) })
+  const client = createSynodClient('http://broker', {
+    ...options,
+    WebSocket: Socket,
+    onWarning: (text) => warnings.push(text),
+  })
   const stop = new AbortController()
   const started: GroupRecord[] = []
   const returns: (() => void)[] = []
@@ -47,19 +56,28 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
     socket: () => sockets.at(-1)!,
     offsets: () => started.map(({ offset }) => offset),
     /** The values of one field in all frames of a type that the newest socket has sent. */
-    sent: (type: string, field: string) => group.socket().sent.flatMap((frame) => (frame['type'] === type ? (frame[field] ?? []) : [])),
+    sent: (type: string, field: string) =>
+      group.socket().sent.flatMap((frame) => (frame['type'] === type ? (frame[field] ?? []) : [])),
     async receive(frame: object) {
       group.socket().onmessage?.({ data: encodeFrame(frame as never).buffer })
       await turn()
     },
     assign: (fence: number, fields: object = {}) =>
-      group.receive({ type: 'assigned', partitions: [{ partition: 0, fence, source: 's', nextOffset: 0, attempt: 1, ...fields }] }),
+      group.receive({
+        type: 'assigned',
+        partitions: [{ partition: 0, fence, source: 's', nextOffset: 0, attempt: 1, ...fields }],
+      }),
     /** Replies to all acks with an id that the newest socket has sent. */
     async confirm() {
       for (const id of group.sent('ack', 'id')) await group.receive({ type: 'acked', id, lost: [] })
     },
     records: (offsets: readonly number[], fields: object) =>
-      group.receive({ type: 'records', source: 's', records: offsets.map((offset) => ({ partition: 0, offset })), ...fields }),
+      group.receive({
+        type: 'records',
+        source: 's',
+        records: offsets.map((offset) => ({ partition: 0, offset })),
+        ...fields,
+      }),
     /** Lets the oldest running handler return. */
     async finish() {
       returns.shift()!()

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesOf, createSynodClient, NoResponse, SynodProblem, type SynodRecord } from '../../clients/typescript/src/client.ts'
+import {
+  bytesOf,
+  createSynodClient,
+  NoResponse,
+  SynodProblem,
+  type SynodRecord,
+} from '../../clients/typescript/src/client.ts'
 
 const URL_OF_NOBODY = 'http://127.0.0.1:1'
 const PROBLEM = {
@@ -40,7 +46,9 @@ async function textsOf(records: AsyncIterable<SynodRecord>, into: string[] = [])
 
 test('a stream is cut into records however its bytes arrive', async () => {
   const wanted = ['é\u2028\u0085', '', '✓'.repeat(100)]
-  const bytes = new TextEncoder().encode(wanted.map((text, index) => `${JSON.stringify(record(index, text))}\n`).join(''))
+  const bytes = new TextEncoder().encode(
+    wanted.map((text, index) => `${JSON.stringify(record(index, text))}\n`).join(''),
+  )
   for (const size of [1, 7, 1_000]) {
     const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, index) =>
       bytes.slice(index * size, (index + 1) * size),
@@ -53,7 +61,10 @@ test('a stream that fails yields the earlier records, then the error', async () 
   const first = `${JSON.stringify(record(0, 'a'))}\n`
   const seen: string[] = []
   const ending = answering([new TextEncoder().encode(`${first}${JSON.stringify({ problem: PROBLEM })}\n`)])
-  await assert.rejects(textsOf(ending.stream('t'), seen), (error) => error instanceof SynodProblem && error.code === 'no-leader')
+  await assert.rejects(
+    textsOf(ending.stream('t'), seen),
+    (error) => error instanceof SynodProblem && error.code === 'no-leader',
+  )
   const broken = answering([new TextEncoder().encode(first)], true)
   await assert.rejects(textsOf(broken.stream('t'), seen), NoResponse)
   assert.deepEqual(seen, ['a', 'a'])
@@ -66,7 +77,10 @@ test('a stream that ends inside a line, or while following, does not look comple
 
 test('a wrong port is reported once on the console', async (t) => {
   const warn = t.mock.method(console, 'warn', () => undefined)
-  await assert.rejects(createSynodClient('http://127.0.0.1:2').readPage('t', { triesMax: 3 }), /connection refused/)
+  await assert.rejects(
+    createSynodClient('http://127.0.0.1:2').readPage('t', { triesMax: 3 }),
+    /connection refused/,
+  )
   assert.equal(warn.mock.callCount(), 1)
   assert.match(String(warn.mock.calls[0]?.arguments[0]), /connection refused/)
 })
@@ -154,7 +168,9 @@ test('a stream gives the source text of each record, and is given up when it fal
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => controller.enqueue(new TextEncoder().encode(`\n${line}\n`)),
   })
-  const client = createSynodClient([URL_OF_NOBODY, 'http://next'], { fetch: () => Promise.resolve(new Response(body)) })
+  const client = createSynodClient([URL_OF_NOBODY, 'http://next'], {
+    fetch: () => Promise.resolve(new Response(body)),
+  })
   const groups = client.streamLines('t', { follow: true })
   assert.deepEqual((await groups.next()).value, [{ record: JSON.parse(line), line }])
   const silence = groups.next()
@@ -165,7 +181,10 @@ test('a stream gives the source text of each record, and is given up when it fal
 })
 
 test('send refuses a request for another host, which would get the credentials', async () => {
-  const client = createSynodClient('http://broker:8080', { key: 'secret', fetch: () => assert.fail('It was sent.') })
+  const client = createSynodClient('http://broker:8080', {
+    key: 'secret',
+    fetch: () => assert.fail('It was sent.'),
+  })
   for (const url of ['http://other:8080/v1/topics', 'http://broker:8081/v1/topics'])
     await assert.rejects(client.send(new Request(url)), /is not at one of this client's brokers/)
 })

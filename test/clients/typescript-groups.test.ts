@@ -28,7 +28,10 @@ test('rejects unknown options, a missing group and a missing handler before it c
   for (const name of ['concurency', 'leaseMs', 'grup']) {
     const options = { group: 'g', [name]: 1 }
     const error = new RegExp(`TypeError: Unknown option '${name}'`)
-    await assert.rejects(client.work('t', options, () => undefined), error)
+    await assert.rejects(
+      client.work('t', options, () => undefined),
+      error,
+    )
     await assert.rejects(client.consume('t', options).next(), error)
   }
   await assert.rejects(client.consume('t', undefined as never).next(), /TypeError: .*'group'/)
@@ -108,7 +111,8 @@ test('starts no buffered record after a freeze, even if an old heartbeat arrives
   await group.pass(400)
   assert.deepEqual(group.offsets(), [0])
   assert.match(group.warnings.join(), /was blocked for 6(\.\d)? s while it worked on record 0@0 of 't'/)
-  for (const { type } of group.socket().sent.slice()) if (type === 'ping') await group.receive({ type: 'pong' })
+  for (const { type } of group.socket().sent.slice())
+    if (type === 'ping') await group.receive({ type: 'pong' })
   assert.deepEqual(group.offsets(), [0, 1])
 })
 
@@ -130,15 +134,20 @@ test('drops the records behind a failure, and keeps the failure within the bound
   group.started[0]!.fail({ delayMs: 0.5, reason: 'ü'.repeat(300) })
   await group.finish()
   await group.records([3], { fence: 1 })
-  assert.deepEqual(group.sent('ack', 'failed'), [{ record: '0@0', fence: 1, delayMs: 1, reason: 'ü'.repeat(100) }])
+  assert.deepEqual(group.sent('ack', 'failed'), [
+    { record: '0@0', fence: 1, delayMs: 1, reason: 'ü'.repeat(100) },
+  ])
   assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0], []])
 })
 
 test('bounds the buffer behind a slow handler', async (t) => {
   const group = await member(t)
   const granted = () => group.sent('credit', 'records').reduce<number>((sum, count) => sum + Number(count), 0)
-  for (let sent = 3; sent < granted(); ) {
-    await group.records(Array.from({ length: granted() - sent }, () => sent++), { fence: 1 })
+  for (let sent = 3; sent < granted();) {
+    await group.records(
+      Array.from({ length: granted() - sent }, () => sent++),
+      { fence: 1 },
+    )
     assert.ok(sent <= 2_050)
   }
   assert.deepEqual(group.sent('pause', 'partitions'), [])
@@ -151,7 +160,10 @@ test('a member that stops during a reconnect commits before it leaves', async (t
   await group.finish()
   await group.accept()
   await group.assign(2)
-  assert.deepEqual(group.socket().sent.map(({ type }) => type), ['subscribe', 'drain', 'ack', 'unsubscribe'])
+  assert.deepEqual(
+    group.socket().sent.map(({ type }) => type),
+    ['subscribe', 'drain', 'ack', 'unsubscribe'],
+  )
   await group.receive({ type: 'end' })
   await group.ended
   assert.deepEqual([group.socket().closeCode, group.warnings], [1_000, []])
@@ -202,7 +214,13 @@ test('does not run a record again that comes back while it runs, or while its ac
   await group.records([], { delivery: 'E', leaseMs: LEASE_MS, records })
   await group.receive({ type: 'acked', id: group.sent('ack', 'id')[0], lost: ['0@0'] })
   await group.finish()
-  assert.deepEqual([group.sent('ack', 'delivery'), group.sent('ack', 'done')], [['D', 'E', 'E'], ['0@0', '0@0', '0@1']])
+  assert.deepEqual(
+    [group.sent('ack', 'delivery'), group.sent('ack', 'done')],
+    [
+      ['D', 'E', 'E'],
+      ['0@0', '0@0', '0@1'],
+    ],
+  )
   assert.deepEqual([group.offsets(), group.warnings], [[0, 1], []])
 })
 
@@ -214,7 +232,15 @@ test('describes whatever was thrown', () => {
   const { proxy, revoke } = Proxy.revocable({}, {})
   revoke()
   const refused = Object.assign(new AggregateError([new Error('connect ::1')]), { code: 'ECONNREFUSED' })
-  const thrown = [cycle, fields, Object.create(null), '', Symbol('a'), proxy, new TypeError('fetch\nfailed', { cause: refused })]
+  const thrown = [
+    cycle,
+    fields,
+    Object.create(null),
+    '',
+    Symbol('a'),
+    proxy,
+    new TypeError('fetch\nfailed', { cause: refused }),
+  ]
   assert.deepEqual(thrown.map(reasonFor), [
     'Error: again',
     '{"status":"503"}',
@@ -236,7 +262,9 @@ test('releases a record that arrives while the worker is stopping', async (t) =>
 
 test('refuses every output that the broker could drop as a duplicate', async (t) => {
   let status = 400
-  const { client, started } = await worker(t, { fetch: () => Promise.resolve(Response.json({ results: [{}] }, { status })) })
+  const { client, started } = await worker(t, {
+    fetch: () => Promise.resolve(Response.json({ results: [{}] }, { status })),
+  })
   const from = started[0]!
   const produce = (topic: string, text: string) => client.produce(topic, [{ text }], { from })
   await assert.rejects(produce('out', 'a'), /unexpected-response/)
@@ -254,11 +282,21 @@ test('refuses every output that the broker could drop as a duplicate', async (t)
 })
 
 test('takes a reused key for a duplicate, but not the failure of another partition', async (t) => {
-  const results: object[] = [{ problem: { code: 'idempotency-key-reused', partition: 2 } }, { partition: 1, duplicate: false }]
-  const fetch = () => Promise.resolve(Response.json({ code: 'idempotency-key-reused', results }, { status: 422 }))
+  const results: object[] = [
+    { problem: { code: 'idempotency-key-reused', partition: 2 } },
+    { partition: 1, duplicate: false },
+  ]
+  const fetch = () =>
+    Promise.resolve(Response.json({ code: 'idempotency-key-reused', results }, { status: 422 }))
   const { client, started } = await worker(t, { fetch })
   const receipts = await client.produce('out', [{}, {}], { from: started[0] })
-  assert.deepEqual(receipts.map(({ partition, duplicate }) => [partition, duplicate]), [[2, true], [1, false]])
+  assert.deepEqual(
+    receipts.map(({ partition, duplicate }) => [partition, duplicate]),
+    [
+      [2, true],
+      [1, false],
+    ],
+  )
   results[1] = { problem: { code: 'offset-mismatch' } }
   await assert.rejects(client.produce('out', [{}, {}], { from: started[1] }), /idempotency-key-reused/)
 })

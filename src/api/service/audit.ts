@@ -20,7 +20,7 @@ export function isChange(route: { readonly method: string; readonly access: Acce
 }
 
 /** Whether the error denies the caller something because of who it is. */
-export function isRefusal(error: unknown): error is SynodError {
+export function isDenial(error: unknown): error is SynodError {
   return error instanceof SynodError && REFUSAL_CODES.includes(error.code)
 }
 
@@ -36,7 +36,7 @@ export function auditSecretUse(caller: Caller, subject: AuditSubject = caller): 
 /** Records wrong credentials, missing grants, exceeded limits, and every error of a change. */
 export function auditError(caller: Caller, error: unknown, subject: AuditSubject = caller): void {
   const code = error instanceof SynodError ? error.code : 'internal'
-  if (isRefusal(error)) {
+  if (isDenial(error)) {
     const refusal = error instanceof Refusal ? error : undefined
     caller.ports.audit.recordRefusal({
       ...eventOf(caller, subject, 'refused', refusal?.principal),

@@ -15,7 +15,7 @@ export interface ClusterOverview {
   readonly brokers: readonly Schemas['Broker'][]
 }
 
-export interface GroupName {
+export interface NamedGroup {
   readonly topic: string
   readonly name: string
 }
@@ -94,11 +94,11 @@ export function checkedSegment(name: string): string {
 }
 
 /** The path parameters of a group's operations. Errors: as `checkedSegment`. */
-export function groupPath({ topic, name }: GroupName): { readonly topic: string; readonly group: string } {
+export function groupPath({ topic, name }: NamedGroup): { readonly topic: string; readonly group: string } {
   return { topic: checkedSegment(topic), group: checkedSegment(name) }
 }
 
-export async function getGroup({ api }: ClusterClient, group: GroupName): Promise<Schemas['GroupStatus']> {
+export async function getGroup({ api }: ClusterClient, group: NamedGroup): Promise<Schemas['GroupStatus']> {
   return dataOf(api.GET('/v1/topics/{topic}/groups/{group}', { params: { path: groupPath(group) } }))
 }
 

@@ -10,7 +10,7 @@ import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { recordText } from '../process/text.ts'
 import { recordLine } from '../worker/command-input.ts'
-import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
+import { memberOption, modeOption, runWorker, type GroupWorkerOptions } from '../worker/group-worker.ts'
 import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
@@ -114,7 +114,7 @@ function offsetFromEnd({ highWatermark, logStart }: Schemas['Partition'], start:
 }
 
 /** Prints this process's share of a group's records, and acknowledges each one after it has been written. */
-async function tailGroup(topic: string, options: WorkerOptions): Promise<void> {
+async function tailGroup(topic: string, options: GroupWorkerOptions): Promise<void> {
   const stop = new WorkerStop()
   const output = new WorkerOutput(stop)
   stop.listen()

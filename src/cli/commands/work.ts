@@ -2,13 +2,13 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { parseDuration, POSITIONS, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText } from '../process/text.ts'
-import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
+import { memberOption, modeOption, runWorker, type GroupWorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
 import { resultLine, type Report } from '../worker/record-results.ts'
 import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
 import { withClientOptions } from './options.ts'
 
-interface WorkOptions extends WorkerOptions {
+interface WorkOptions extends GroupWorkerOptions {
   /** In milliseconds. */
   readonly stopTimeout?: number
 }

@@ -11,7 +11,7 @@ import {
 } from '../../../clients/typescript/src/client.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { GROUP_MODES } from '../../services/groups/port/settings.ts'
-import { getGroup, getTopic, readCluster, type GroupName } from '../client/calls.ts'
+import { getGroup, getTopic, readCluster, type NamedGroup } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade, type ClientCredentials } from '../client/credentials.ts'
 import { explainFailure, isProblemWith, isUnauthenticated, withHint } from '../client/errors.ts'
@@ -20,7 +20,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText } from '../process/text.ts'
 import type { WorkerOutput } from './worker-output.ts'
 
-export interface WorkerOptions extends Pick<
+export interface GroupWorkerOptions extends Pick<
   WorkOptions,
   'group' | 'mode' | 'from' | 'member' | 'concurrency'
 > {
@@ -31,7 +31,7 @@ export interface WorkerOptions extends Pick<
   readonly batchWait?: number
 }
 
-type RunOptions = WorkerOptions & { readonly signal: AbortSignal }
+type RunOptions = GroupWorkerOptions & { readonly signal: AbortSignal }
 
 const DISCOVERY_TIMEOUT_MS = 2_000
 
@@ -158,7 +158,7 @@ async function brokerUrls(cluster: ClusterClient): Promise<string[]> {
 /** The worker does not create the group with PUT, because that would bypass `autoCreateGroups`. */
 function findGroup(
   cluster: ClusterClient,
-  group: GroupName,
+  group: NamedGroup,
 ): Promise<Schemas['GroupStatus'] | 'missing' | 'unknown'> {
   return getGroup(cluster, group).catch((error: unknown) =>
     isProblemWith(error, 'group-not-found') ? 'missing' : 'unknown',
@@ -177,10 +177,10 @@ const STATUS_TIMEOUT_MS = 3_000
 /** Tells the user what a worker's frames do not show. It reads the group's status, and tolerates any failure to do so. */
 class GroupNotes {
   readonly #cluster: ClusterClient
-  readonly #group: GroupName
+  readonly #group: NamedGroup
   readonly #output: WorkerOutput
 
-  constructor(cluster: ClusterClient, group: GroupName, output: WorkerOutput) {
+  constructor(cluster: ClusterClient, group: NamedGroup, output: WorkerOutput) {
     this.#cluster = cluster.with({ tryMs: STATUS_TIMEOUT_MS })
     this.#group = group
     this.#output = output

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
 import type { GroupRef } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { RecordRun } from './machine/commands.ts'
@@ -52,4 +53,12 @@ function checksum({ topic, name }: GroupRef, bytes: Buffer): number {
 function invalid({ topic, name }: GroupRef, token: string): SynodError {
   const detail = `'${token.slice(0, 80)}' is not a delivery of group '${name}' of topic '${topic.name}'.`
   return new SynodError('invalid-delivery', detail)
+}
+
+/**
+ * Names the input of a worker's outputs (`Assignment.source`). Output topics store it as a producer id, so the format
+ * must never change.
+ */
+export function outputSource(shard: GroupId, group: number, partition: number, seekFence: number): string {
+  return `_group.${shard}.${group}.${partition}.${seekFence}`
 }

@@ -7,7 +7,7 @@ import { recordsBetween } from '../log/batches/offsets.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
 import type { Lease, RecordRun } from './machine/commands.ts'
-import { outputSource } from './source.ts'
+import { outputSource } from './delivery-token.ts'
 
 /** The runs of a lease, split by what became of them. */
 export interface LeaseContent {

@@ -8,7 +8,7 @@ import { GroupSubscription } from '../../../src/api/service/groups/subscription.
 import type { WorkerLink } from '../../../src/api/service/groups/worker.ts'
 import { findIngestTopic, Ingest } from '../../../src/api/service/produce/ingest.ts'
 import { planAppend } from '../../../src/api/service/produce/plan.ts'
-import { appendParts, Write } from '../../../src/api/service/produce/write.ts'
+import { appendParts, ProduceRequest } from '../../../src/api/service/produce/write.ts'
 import { readPartitionPage, readRecord, readTopicPage } from '../../../src/api/service/read/page.ts'
 import { findTarget, resolveStart, resumeStart } from '../../../src/api/service/read/start.ts'
 import { TopicSubscription } from '../../../src/api/service/read/subscription.ts'
@@ -52,7 +52,7 @@ test('every operation works without a protocol, and authorizes by itself', async
   const link = { isOpen: false, keepAlive() {}, release() {} } as unknown as WorkerLink
 
   const operations: Record<string, (caller: Caller) => unknown> = {
-    Write: (caller) => new Write(caller, 't', 1).end(),
+    ProduceRequest: (caller) => new ProduceRequest(caller, 't', 1).end(),
     appendParts: (caller) => appendParts(caller, plan),
     findIngestTopic: (caller) => findIngestTopic(caller, 't', options),
     Ingest: (caller) => new Ingest(caller, topic, options, () => {}).end(),

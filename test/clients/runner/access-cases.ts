@@ -47,7 +47,10 @@ export async function runAccessCases(
   })
   const cases = Object.entries(ACCESS_CASES)
     .filter(([name]) => only.test(name))
-    .map(([name, accessCase]) => ({ name, run: () => failureOf(accessCase, new AccessScene(program, cluster, name)) }))
+    .map(([name, accessCase]) => ({
+      name,
+      run: () => failureOf(accessCase, new AccessScene(program, cluster, name)),
+    }))
   try {
     await runCases(cases, AT_ONCE, onCase)
   } finally {
@@ -55,14 +58,20 @@ export async function runAccessCases(
   }
 }
 
-async function failureOf(accessCase: (scene: AccessScene) => Promise<void>, scene: AccessScene): Promise<string> {
+async function failureOf(
+  accessCase: (scene: AccessScene) => Promise<void>,
+  scene: AccessScene,
+): Promise<string> {
   try {
     await within(PATIENCE_MS, () => scene.admin(`PUT /v1/topics/${scene.topic}`, { partitions: 1 }))
     await accessCase(scene)
-    for (const { transcript } of scene.callers) assert.doesNotMatch(transcript.join('\n'), SECRET, 'A secret was printed.')
+    for (const { transcript } of scene.callers)
+      assert.doesNotMatch(transcript.join('\n'), SECRET, 'A secret was printed.')
     return ''
   } catch (error) {
-    const transcripts = scene.callers.map(({ transcript }, index) => `\n  caller ${index + 1}: ${transcript.slice(-20).join(' | ')}`)
+    const transcripts = scene.callers.map(
+      ({ transcript }, index) => `\n  caller ${index + 1}: ${transcript.slice(-20).join(' | ')}`,
+    )
     return `${String(error)}${transcripts.join('')}`
   } finally {
     scene.close()
@@ -85,7 +94,10 @@ async function createToken(scene: AccessScene): Promise<void> {
   const creator = scene.start('token', { key: (await scene.createKey()).key })
   await creator.ends()
   const [token = '', expiresAt = ''] = creator.created
-  assert.ok(Math.abs(Date.parse(expiresAt) - Date.now() - HOUR_MS / 6) < HOUR_MS / 12, `The token expires at ${expiresAt}.`)
+  assert.ok(
+    Math.abs(Date.parse(expiresAt) - Date.now() - HOUR_MS / 6) < HOUR_MS / 12,
+    `The token expires at ${expiresAt}.`,
+  )
   await scene.start('subscribe', { key: token }).receives(1)
   await scene.start('produce', { key: token }).ends('forbidden')
 }
@@ -108,9 +120,16 @@ async function wrongKey(scene: AccessScene): Promise<void> {
 }
 
 async function missingGrant(scene: AccessScene): Promise<void> {
-  const needs: Record<(typeof ACTIONS)[number], string> = { produce: 'produce:', subscribe: 'read:', work: 'join:' }
+  const needs: Record<(typeof ACTIONS)[number], string> = {
+    produce: 'produce:',
+    subscribe: 'read:',
+    work: 'join:',
+  }
   await each(ACTIONS, async (action) => {
-    const caller = scene.start(action, await scene.createKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))))
+    const caller = scene.start(
+      action,
+      await scene.createKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))),
+    )
     await caller.ends('forbidden')
     await caller.logs(new RegExp(needs[action]))
   })
@@ -142,7 +161,11 @@ async function renewal(scene: AccessScene): Promise<void> {
   const proxy = await scene.countingProxy()
   const token = () => scene.token(owner, TOKEN_MS)
   // The fourth token is requested after the first one has expired.
-  await storeUntil(scene, READERS.map((action) => scene.start(action, { url: proxy.url, token })), 4)
+  await storeUntil(
+    scene,
+    READERS.map((action) => scene.start(action, { url: proxy.url, token })),
+    4,
+  )
   assert.equal(proxy.connectionCount, READERS.length, 'A reader reconnected instead of renewing its session.')
 }
 
@@ -154,14 +177,19 @@ async function expired(scene: AccessScene): Promise<void> {
     assert.equal(caller.tokenCalls, 2)
   })
   await scene.start('subscribe', { key: scene.token(owner, -1) }).ends('token-expired')
-  const producer = scene.start('produce', { token: (call) => scene.token(owner, call === 1 ? -1 : HOUR_MS), count: 3 })
+  const producer = scene.start('produce', {
+    token: (call) => scene.token(owner, call === 1 ? -1 : HOUR_MS),
+    count: 3,
+  })
   await producer.ends()
   assert.equal(producer.tokenCalls, 2)
   scene.storedCount = 3
   // The renewal fails, so the broker closes the session. The subscriber's function throws, and the worker's token is wrong.
   const readers = READERS.map((action) => {
     const failure = action === 'subscribe' ? 'throw' : scene.token({ id: 'AAAAAAAAAAAA', key: '' }, -1)
-    return scene.start(action, { token: (call) => (call === 2 ? failure : scene.token(owner, call === 1 ? TOKEN_MS : HOUR_MS)) })
+    return scene.start(action, {
+      token: (call) => (call === 2 ? failure : scene.token(owner, call === 1 ? TOKEN_MS : HOUR_MS)),
+    })
   })
   await each(readers, (reader) => reader.receives(3))
   await each(readers, (reader) => reader.logs(/not renewed/))
@@ -171,7 +199,10 @@ async function expired(scene: AccessScene): Promise<void> {
 async function revoked(scene: AccessScene): Promise<void> {
   const owner = await scene.createKey()
   await scene.store()
-  const readers = [scene.start('subscribe', { token: () => scene.token(owner, HOUR_MS) }), scene.start('work', owner)]
+  const readers = [
+    scene.start('subscribe', { token: () => scene.token(owner, HOUR_MS) }),
+    scene.start('work', owner),
+  ]
   await each(readers, (reader) => reader.receives(1))
   await scene.admin(`DELETE /v1/keys/${owner.id}`)
   await scene.store()
@@ -184,7 +215,10 @@ async function rateLimit(scene: AccessScene): Promise<void> {
   const options = { ...(await scene.createKey(scene.grants, { requestsPerSecond: 1 })), count: 10 }
   const startMs = performance.now()
   await scene.start('produce', options).ends()
-  assert.ok(performance.now() - startMs > 3_000, 'The broker did not limit the caller, so the case shows nothing.')
+  assert.ok(
+    performance.now() - startMs > 3_000,
+    'The broker did not limit the caller, so the case shows nothing.',
+  )
   await scene.start('subscribe', await scene.createKey()).receives(10)
 }
 
@@ -198,7 +232,9 @@ async function redirect(scene: AccessScene): Promise<void> {
   )
   const port = await scene.listen(
     createServer((request, response) => {
-      response.writeHead(307, { location: `http://127.0.0.1:${other}${request.url}`, connection: 'close' }).end()
+      response
+        .writeHead(307, { location: `http://127.0.0.1:${other}${request.url}`, connection: 'close' })
+        .end()
     }),
   )
   const options = { ...(await scene.createKey()), url: `http://127.0.0.1:${port}` }

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Server } from 'node:net'
 import { dirname, join } from 'node:path'
 import { clusterSecretToken, signToken } from '../../../src/services/access/tokens.ts'
-import type { TestKey } from '../../services/access/secured-cluster.ts'
+import type { TestKey } from '../../system/access/secured-cluster.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
 import type { TlsCluster } from '../../support/tls/tls-cluster.ts'
 import { Caller, type Action, type CallerOptions } from './caller.ts'
@@ -35,7 +35,11 @@ export class AccessScene {
 
   start(action: Action, options: Partial<CallerOptions>): Caller {
     const { url, certificates } = this.#broker
-    const caller = new Caller(this.#program, this.topic, action, { url, caFile: certificates.caFile, ...options })
+    const caller = new Caller(this.#program, this.topic, action, {
+      url,
+      caFile: certificates.caFile,
+      ...options,
+    })
     this.callers.push(caller)
     return caller
   }
@@ -45,7 +49,10 @@ export class AccessScene {
     const { status, text } = await tlsCall(this.#broker.url + path, {
       method,
       ca: this.#broker.certificates.ca,
-      headers: { authorization: `Bearer ${clusterSecretToken(this.#secret)}`, 'content-type': 'application/json' },
+      headers: {
+        authorization: `Bearer ${clusterSecretToken(this.#secret)}`,
+        'content-type': 'application/json',
+      },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     })
     assert.ok(status < 300, text)
@@ -61,7 +68,9 @@ export class AccessScene {
     return signToken(this.#secret, { kind: 'token', keyId: id, expiresAtMs: Date.now() + expiresInMs })
   }
 
-  async issueCertificate(commonName: string): Promise<{ readonly certFile: string; readonly keyFile: string }> {
+  async issueCertificate(
+    commonName: string,
+  ): Promise<{ readonly certFile: string; readonly keyFile: string }> {
     const { cert, key } = await this.#cluster.authority.issue({ commonName })
     const path = join(dirname(this.#broker.secretFile), commonName)
     writeFileSync(`${path}.pem`, cert)
@@ -81,7 +90,11 @@ export class AccessScene {
       createServer({ noDelay: true }, (near) => {
         proxy.connectionCount++
         const far = connect({ port: this.#broker.publicPort, host: '127.0.0.1', noDelay: true })
-        near.on('error', () => far.destroy()).pipe(far).on('error', () => near.destroy()).pipe(near)
+        near
+          .on('error', () => far.destroy())
+          .pipe(far)
+          .on('error', () => near.destroy())
+          .pipe(near)
       }),
     )
     return Object.assign(proxy, { url: `https://127.0.0.1:${port}` })

@@ -32,8 +32,17 @@ export class Caller {
 
   constructor(program: string, topic: string, action: Action, options: CallerOptions) {
     const { url, caFile, certFile, keyFile, key, token, count } = options
-    const variables = { KEY: key, CA_FILE: caFile, CERT_FILE: certFile, KEY_FILE: keyFile, TOKENS: token === undefined ? undefined : '1', COUNT: count?.toString() }
-    this.#child = spawn('sh', [program, 'caller', url, topic, action], { env: { ...process.env, ...variables } })
+    const variables = {
+      KEY: key,
+      CA_FILE: caFile,
+      CERT_FILE: certFile,
+      KEY_FILE: keyFile,
+      TOKENS: token === undefined ? undefined : '1',
+      COUNT: count?.toString(),
+    }
+    this.#child = spawn('sh', [program, 'caller', url, topic, action], {
+      env: { ...process.env, ...variables },
+    })
     const kill = (): void => this.kill()
     process.once('exit', kill)
     this.#child.once('close', () => {
@@ -55,9 +64,15 @@ export class Caller {
   /** Waits for this many records, and checks that each came once and in order. */
   async receives(count: number): Promise<void> {
     await within(PATIENCE_MS, () =>
-      assert.ok(this.offsets.length >= count || this.#isClosed, `${this.offsets.length} of ${count} records arrived.`),
+      assert.ok(
+        this.offsets.length >= count || this.#isClosed,
+        `${this.offsets.length} of ${count} records arrived.`,
+      ),
     )
-    assert.deepEqual(this.offsets, Array.from({ length: count }, (_, offset) => offset))
+    assert.deepEqual(
+      this.offsets,
+      Array.from({ length: count }, (_, offset) => offset),
+    )
   }
 
   /** Waits for the exit, and checks the code of the error, if any. */

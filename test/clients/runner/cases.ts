@@ -40,7 +40,11 @@ export interface RunnerCase {
 }
 
 /** Starts the cases in their order, and keeps `atOnce` of them running. */
-export async function runCases(cases: readonly RunnerCase[], atOnce: number, onCase: (result: CaseResult) => void): Promise<void> {
+export async function runCases(
+  cases: readonly RunnerCase[],
+  atOnce: number,
+  onCase: (result: CaseResult) => void,
+): Promise<void> {
   const waiting = cases.values()
   const work = async (): Promise<void> => {
     for (const { name, run } of waiting) {

@@ -13,7 +13,10 @@ const NO_OFFSET = String(Number.MAX_SAFE_INTEGER)
 export class ConformanceCluster implements Deeds {
   readonly #cluster: ChaosCluster
 
-  static async start(folder: string, flags: Readonly<Record<string, string>> = {}): Promise<ConformanceCluster> {
+  static async start(
+    folder: string,
+    flags: Readonly<Record<string, string>> = {},
+  ): Promise<ConformanceCluster> {
     const cluster = new ConformanceCluster(await ChaosCluster.start({ folder, brokers: 3, flags }))
     await cluster.#ready()
     return cluster
@@ -29,12 +32,13 @@ export class ConformanceCluster implements Deeds {
 
   async killLeader(topic: string, partition: number): Promise<void> {
     const url = this.#runningUrl()
-    const leader = await within(READY_MS,       async () => {
-        const found = (await topicOf(url, topic)).partitions.find((each) => each.partition === partition)?.leader
-        if (found === undefined) throw new Error(`Partition ${partition} of ${topic} has no leader.`)
-        return Number(found)
-      },
-)
+    const leader = await within(READY_MS, async () => {
+      const found = (await topicOf(url, topic)).partitions.find(
+        (each) => each.partition === partition,
+      )?.leader
+      if (found === undefined) throw new Error(`Partition ${partition} of ${topic} has no leader.`)
+      return Number(found)
+    })
     await this.#cluster.end(leader, 'SIGKILL')
   }
 
@@ -77,27 +81,27 @@ export class ConformanceCluster implements Deeds {
   }
 
   async #ready(): Promise<void> {
-    await within(READY_MS,       async () => {
-        for (const url of this.urls) {
-          const { status } = await call(url, '/readyz')
-          if (status !== 200) throw new Error(`${url} is not ready: ${status}.`)
-        }
-      },
-)
+    await within(READY_MS, async () => {
+      for (const url of this.urls) {
+        const { status } = await call(url, '/readyz')
+        if (status !== 200) throw new Error(`${url} is not ready: ${status}.`)
+      }
+    })
   }
 
   /** A leader that has just lost its followers may still report outcome-unknown. Scripts need a definite rejection. */
   async #knowsThatItIsAlone(url: string): Promise<void> {
-    await within(READY_MS,       async () => {
-        const { body } = await call(url, '/v1/topics')
-        const { items } = body as unknown as { readonly items: readonly { name: string; partitionCount: number }[] }
-        // A probe may wait for seconds before it is rejected.
-        const probes = items.flatMap(({ name, partitionCount }) =>
-          Array.from({ length: partitionCount }, (_, partition) => refused(url, name, partition)),
-        )
-        await Promise.all(probes)
-      },
-)
+    await within(READY_MS, async () => {
+      const { body } = await call(url, '/v1/topics')
+      const { items } = body as unknown as {
+        readonly items: readonly { name: string; partitionCount: number }[]
+      }
+      // A probe may wait for seconds before it is rejected.
+      const probes = items.flatMap(({ name, partitionCount }) =>
+        Array.from({ length: partitionCount }, (_, partition) => refused(url, name, partition)),
+      )
+      await Promise.all(probes)
+    })
   }
 }
 

@@ -60,7 +60,9 @@ export async function runGroupCases(
       .map(([name, groupCase, mode]) => ({
         name,
         async run() {
-          const scenes = (mode === undefined ? GROUP_MODES : [mode]).map((each) => new GroupScene(program, cluster.urls, name, each))
+          const scenes = (mode === undefined ? GROUP_MODES : [mode]).map(
+            (each) => new GroupScene(program, cluster.urls, name, each),
+          )
           return (await Promise.all(scenes.map((scene) => failureOf(groupCase, scene)))).join('')
         },
       }))
@@ -82,7 +84,9 @@ async function failureOf(groupCase: GroupCase, scene: GroupScene): Promise<strin
     await groupCase(scene)
     return ''
   } catch (error) {
-    const transcripts = scene.workers.map(({ transcript }, index) => `\n  worker ${index + 1}: ${transcript.slice(-40).join(' | ')}`)
+    const transcripts = scene.workers.map(
+      ({ transcript }, index) => `\n  worker ${index + 1}: ${transcript.slice(-40).join(' | ')}`,
+    )
     return `\n${scene.mode}: ${String(error)}${transcripts.join('')}`
   } finally {
     scene.close()

@@ -112,7 +112,9 @@ function together(act: () => Promise<void> | void): (scene: GroupScene) => Promi
   let acting: Promise<void> | undefined
   return async (scene) => {
     ready.add(scene)
-    await within(PATIENCE_MS, () => assert.equal(ready.size, GROUP_MODES.length, 'The other mode has not come this far.'))
+    await within(PATIENCE_MS, () =>
+      assert.equal(ready.size, GROUP_MODES.length, 'The other mode has not come this far.'),
+    )
     await (acting ??= Promise.resolve(act()))
   }
 }
@@ -124,7 +126,10 @@ export function outage(cluster: ConformanceCluster): GroupCase {
     await scene.create(8, 0, { leaseMs: SHORT_LEASE_MS })
     // The broker of one worker runs on without a majority. That of the other one is silent.
     const workers = cluster.urls.slice(0, 2).map((url) => scene.start('work', { urls: [url] }))
-    if (!scene.isQueue) await scene.until(({ members }) => members.filter(({ partitions }) => partitions.length === 4).length === 2)
+    if (!scene.isQueue)
+      await scene.until(
+        ({ members }) => members.filter(({ partitions }) => partitions.length === 4).length === 2,
+      )
     const ids = await scene.produce(Array.from({ length: 8 }, (_, partition) => ({ partition, text: 'a' })))
     const held = await Promise.all(workers.map((worker) => worker.holds(4)))
     await begin(scene)
@@ -132,11 +137,13 @@ export function outage(cluster: ConformanceCluster): GroupCase {
     try {
       await Promise.all([delay(SHORT_LEASE_MS * 1.3), ...workers.map((worker) => worker.warns(/goes on/))])
       for (const [index, worker] of workers.entries())
-        for (const [place, ending] of (['return', 'park', 'release 0'] as const).entries()) worker.finish(held[index]![place]!, ending)
+        for (const [place, ending] of (['return', 'park', 'release 0'] as const).entries())
+          worker.finish(held[index]![place]!, ending)
     } finally {
       await end(scene)
     }
-    for (const worker of workers) worker.finishAll((id) => (held.some((each) => each[3] === id) ? undefined : 'return'))
+    for (const worker of workers)
+      worker.finishAll((id) => (held.some((each) => each[3] === id) ? undefined : 'return'))
     await scene.until(({ lag, parked }) => lag === 2 && parked === 2)
     for (const worker of workers) worker.finishAll()
     await scene.handledOnce([...ids, ...released])

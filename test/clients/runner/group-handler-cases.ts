@@ -62,16 +62,29 @@ export async function permanent(scene: GroupScene): Promise<void> {
   const ids = await scene.create(1, 3)
   scene.start('work').finishAll((id) => (id === '0@0' ? 'park' : id === '0@1' ? 'throw permanent' : 'return'))
   await scene.handledOnce(ids)
-  assert.deepEqual((await scene.parked()).map(({ offset, reason }) => [offset, /boom/.test(reason)]), [[0, true], [1, true]])
+  assert.deepEqual(
+    (await scene.parked()).map(({ offset, reason }) => [offset, /boom/.test(reason)]),
+    [
+      [0, true],
+      [1, true],
+    ],
+  )
 }
 
 export async function reasons(scene: GroupScene): Promise<void> {
-  const expected = { cause: /outer.*boom/, several: /boom.*bang/, empty: /BoomError/i, odd: /boom/, null: /null|nil|None/i }
+  const expected = {
+    cause: /outer.*boom/,
+    several: /boom.*bang/,
+    empty: /BoomError/i,
+    odd: /boom/,
+    null: /null|nil|None/i,
+  }
   const kinds = Object.keys(expected)
   await scene.create(1, kinds.length, { attemptsMax: 1 })
   scene.start('work').finishAll((id) => `throw ${kinds[Number(id.slice(2))]}`)
   await scene.until(({ parked }) => parked === kinds.length)
-  for (const { offset, reason } of await scene.parked()) assert.match(reason, Object.values(expected)[offset]!)
+  for (const { offset, reason } of await scene.parked())
+    assert.match(reason, Object.values(expected)[offset]!)
 }
 
 export async function postpone(scene: GroupScene): Promise<void> {
@@ -178,7 +191,8 @@ export async function keyOrder(scene: GroupScene): Promise<void> {
 export async function slowPartition(scene: GroupScene): Promise<void> {
   await scene.create(2, 0)
   // More bytes than a worker buffers.
-  for (let round = 0; round < 20; round++) await scene.produce(Array.from({ length: 10 }, () => ({ partition: 0, text: 'x'.repeat(60_000) })))
+  for (let round = 0; round < 20; round++)
+    await scene.produce(Array.from({ length: 10 }, () => ({ partition: 0, text: 'x'.repeat(60_000) })))
   const worker = scene.start('work')
   await worker.holds(1)
   await scene.until(({ members }) => members[0]!.leased >= 140)

@@ -26,12 +26,15 @@ export async function members(scene: GroupScene): Promise<void> {
   const first = scene.start('work')
   const held = await first.holds(4)
   const second = scene.start('work')
-  await scene.until(({ open, partitions }) => (isQueue ? open === 8 : partitions.some((each) => each.releaseInMs !== undefined)))
+  await scene.until(({ open, partitions }) =>
+    isQueue ? open === 8 : partitions.some((each) => each.releaseInMs !== undefined),
+  )
   // The first worker learns of the rebalance a little later, and only hands over between two records.
   for (const id of held) first.finish(id)
   await scene.until(({ partitions }) => {
     const moving = partitions.filter((each) => each.releaseInMs !== undefined)
-    for (const id of first.running) if (moving.some(({ partition }) => id.startsWith(`${partition}@`))) first.finish(id)
+    for (const id of first.running)
+      if (moving.some(({ partition }) => id.startsWith(`${partition}@`))) first.finish(id)
     return moving.length === 0
   })
   await second.holds(isQueue ? 4 : 2)
@@ -52,7 +55,9 @@ export async function rebalance(scene: GroupScene): Promise<void> {
   await delay(SHORT_LEASE_MS * 1.3)
   first.finishAll()
   await scene.handledOnce(ids)
-  await scene.until((status) => status.members.filter(({ partitions }) => partitions.length === 1).length === 2)
+  await scene.until(
+    (status) => status.members.filter(({ partitions }) => partitions.length === 1).length === 2,
+  )
 }
 
 export async function handover(scene: GroupScene): Promise<void> {

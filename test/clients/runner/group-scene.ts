@@ -2,7 +2,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createSynodClient, type RecordInput, type SynodClient } from '../../../clients/typescript/src/client.ts'
+import {
+  createSynodClient,
+  type RecordInput,
+  type SynodClient,
+} from '../../../clients/typescript/src/client.ts'
 import type { GroupConfig, GroupMode } from '../../../src/services/groups/port/settings.ts'
 import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import { within } from '../../support/eventually.ts'
@@ -60,7 +64,10 @@ export class GroupScene {
 
   async createTopic(partitions: number, each: number): Promise<string[]> {
     await this.#client.createTopic(this.topic, { partitions })
-    const records = Array.from({ length: partitions * each }, (_, index) => ({ partition: index % partitions, value: index }))
+    const records = Array.from({ length: partitions * each }, (_, index) => ({
+      partition: index % partitions,
+      value: index,
+    }))
     return each === 0 ? [] : this.produce(records)
   }
 
@@ -72,11 +79,25 @@ export class GroupScene {
 
   start(style: Style, options: WorkerOptions = {}): GroupWorker {
     const { urls = this.urls, mode = this.mode, member, concurrency, blockMs, stopMs, from } = options
-    const args = [this.program, 'worker', urls.join(','), this.topic, mode, style, ...(member === undefined ? [] : [member])]
-    const env = { CONCURRENCY: concurrency?.toString(), BLOCK_MS: blockMs?.toString(), STOP_MS: stopMs?.toString(), FROM: from }
+    const args = [
+      this.program,
+      'worker',
+      urls.join(','),
+      this.topic,
+      mode,
+      style,
+      ...(member === undefined ? [] : [member]),
+    ]
+    const env = {
+      CONCURRENCY: concurrency?.toString(),
+      BLOCK_MS: blockMs?.toString(),
+      STOP_MS: stopMs?.toString(),
+      FROM: from,
+    }
     const unitOf = (id: string) => (this.isQueue ? id : id.split('@')[0])
     const worker = new GroupWorker(args, env, (id) => {
-      if (this.workers.some(({ running }) => [...running].some((other) => unitOf(other) === unitOf(id)))) this.overlaps.push(id)
+      if (this.workers.some(({ running }) => [...running].some((other) => unitOf(other) === unitOf(id))))
+        this.overlaps.push(id)
     })
     this.workers.push(worker)
     return worker
@@ -90,7 +111,11 @@ export class GroupScene {
     const server = createServer({ noDelay: true }, (near) => {
       if (isCut) return void near.destroy()
       const far = connect({ host, port: Number(port), noDelay: true })
-      near.on('error', () => far.destroy()).pipe(far).on('error', () => near.destroy()).pipe(near)
+      near
+        .on('error', () => far.destroy())
+        .pipe(far)
+        .on('error', () => near.destroy())
+        .pipe(near)
       sockets.push(near, far)
     })
     this.#servers.push(server)
@@ -139,8 +164,14 @@ export class GroupScene {
   /** Waits until all records are acknowledged, and checks that each was handled once, on its first attempt. */
   async handledOnce(ids: readonly string[]): Promise<void> {
     await this.until(({ lag }) => lag === 0)
-    assert.deepEqual(this.workers.flatMap(({ started }) => started).toSorted(), ids.map((id) => `${id} 1`).toSorted())
-    assert.deepEqual({ overlaps: this.overlaps, lost: this.workers.flatMap(({ lost }) => lost) }, { overlaps: [], lost: [] })
+    assert.deepEqual(
+      this.workers.flatMap(({ started }) => started).toSorted(),
+      ids.map((id) => `${id} 1`).toSorted(),
+    )
+    assert.deepEqual(
+      { overlaps: this.overlaps, lost: this.workers.flatMap(({ lost }) => lost) },
+      { overlaps: [], lost: [] },
+    )
   }
 
   createOutput(): Promise<void> {

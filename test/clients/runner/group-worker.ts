@@ -64,7 +64,12 @@ export class GroupWorker {
   }
 
   warns(pattern: RegExp): Promise<void> {
-    return within(PATIENCE_MS, () => assert.ok(this.warnings.some((each) => pattern.test(each)), `No warning matches ${pattern}.`))
+    return within(PATIENCE_MS, () =>
+      assert.ok(
+        this.warnings.some((each) => pattern.test(each)),
+        `No warning matches ${pattern}.`,
+      ),
+    )
   }
 
   /** Returns its records with their attempts, as in `0@17:1 0@18:1`. */
@@ -91,7 +96,10 @@ export class GroupWorker {
   /** Returns 'stored', 'duplicate' or 'refused'. */
   produce(id: string): Promise<string> {
     this.tell(id, 'produce')
-    return within(PATIENCE_MS, () => this.#outputs.shift() ?? assert.fail(`The produce from ${id} did not end.`))
+    return within(
+      PATIENCE_MS,
+      () => this.#outputs.shift() ?? assert.fail(`The produce from ${id} did not end.`),
+    )
   }
 
   stop(): void {
@@ -100,7 +108,9 @@ export class GroupWorker {
 
   /** Waits for the exit, and checks the code of the error, if any. */
   async ends(code = ''): Promise<void> {
-    await within(PATIENCE_MS, () => assert.ok(this.#end !== undefined && this.#child.exitCode !== null, 'The worker did not end.'))
+    await within(PATIENCE_MS, () =>
+      assert.ok(this.#end !== undefined && this.#child.exitCode !== null, 'The worker did not end.'),
+    )
     assert.deepEqual([this.#end, this.#child.exitCode], [code, 0])
   }
 

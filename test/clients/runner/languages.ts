@@ -14,15 +14,29 @@ export function isLanguage(name: string): name is Language {
 }
 
 /** A script of a language, as clients/CONFORMANCE.md describes them. */
-export function scriptOf(language: Language, script: 'conformance/prepare' | 'conformance/run' | 'check'): string {
+export function scriptOf(
+  language: Language,
+  script: 'conformance/prepare' | 'conformance/run' | 'check',
+): string {
   return resolve('clients', language, `${script}.sh`)
 }
 
 /** Runs a command to its end. Its output is collected, because several commands run at once. */
-export function execute(program: string, args: readonly string[], env = {}): Promise<{ status: unknown; output: string }> {
+export function execute(
+  program: string,
+  args: readonly string[],
+  env = {},
+): Promise<{ status: unknown; output: string }> {
   return new Promise((done) => {
-    execFile(program, args, { env: { ...process.env, ...env }, maxBuffer: Infinity }, (error, stdout, stderr) =>
-      done({ status: error === null ? 0 : (error.code ?? error.signal), output: `${stdout}${stderr}`.trim() }),
+    execFile(
+      program,
+      args,
+      { env: { ...process.env, ...env }, maxBuffer: Infinity },
+      (error, stdout, stderr) =>
+        done({
+          status: error === null ? 0 : (error.code ?? error.signal),
+          output: `${stdout}${stderr}`.trim(),
+        }),
     )
   })
 }

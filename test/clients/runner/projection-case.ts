@@ -21,24 +21,42 @@ export async function projection({ program, urls, topic }: GroupScene): Promise<
   const client = createSynodClient(urls)
   const api = (method: string, path: string, body?: object) =>
     within(PATIENCE_MS, async () => {
-      const answer = await call(urls.at(-1)!, `/v1/topics/${topic}${path}`, body === undefined ? { method } : json(method, body))
+      const answer = await call(
+        urls.at(-1)!,
+        `/v1/topics/${topic}${path}`,
+        body === undefined ? { method } : json(method, body),
+      )
       assert.ok(answer.status < 300, JSON.stringify(answer.body))
       return answer.body
     })
   const purchase = async (key: string, count: number): Promise<void> => {
     await client.createTopic(topic, { partitions: 1 })
-    await client.produce(topic, Array.from({ length: count }, () => ({ key, value: { amount: 10 } })))
+    await client.produce(
+      topic,
+      Array.from({ length: count }, () => ({ key, value: { amount: 10 } })),
+    )
   }
   /** Runs the program until the group has no lag and `lastLine` is printed, or without one until it fails. */
   const run = async (lastLine?: string): Promise<string> => {
-    const child = spawn('sh', [program, 'program', 'source'], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn('sh', [program, 'program', 'source'], {
+      cwd: folder,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     const closed = once(child, 'close')
     const printed = { stdout: '', stderr: '' }
-    for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (data: Buffer) => (printed[name] += data.toString()))
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name].on('data', (data: Buffer) => (printed[name] += data.toString()))
     try {
       await within(2 * PATIENCE_MS, async () => {
-        if (lastLine === undefined) return assert.ok(child.exitCode !== null && /Keep .*seek forward to 0@7\./.test(printed.stderr), JSON.stringify(printed))
-        assert.ok(printed.stdout.endsWith(`${lastLine}\n`), `The last line is not '${lastLine}': ${JSON.stringify(printed)}`)
+        if (lastLine === undefined)
+          return assert.ok(
+            child.exitCode !== null && /Keep .*seek forward to 0@7\./.test(printed.stderr),
+            JSON.stringify(printed),
+          )
+        assert.ok(
+          printed.stdout.endsWith(`${lastLine}\n`),
+          `The last line is not '${lastLine}': ${JSON.stringify(printed)}`,
+        )
         assert.equal((await api('GET', '/groups/totals'))['lag'], 0)
       })
       return printed.stdout

@@ -49,10 +49,7 @@ function failed({ cases }: ScriptRun): readonly string[] {
 test('a script that reports every case in its order passes', async () => {
   const result = await run('pass(cases)')
   assert.deepEqual([failed(result), result.faults], [[], []])
-  assert.deepEqual(
-    pluck(result.cases, 'name'),
-    [...CASES],
-  )
+  assert.deepEqual(pluck(result.cases, 'name'), [...CASES])
 })
 
 test('a failed case keeps its message, and later cases still count', async () => {

@@ -95,7 +95,8 @@ class Conversation {
 
   async #take(line: string): Promise<void> {
     const said = parse(line)
-    if (said === undefined) return this.#give(`It wrote a line that is none of the contract: ${line.slice(0, 200)}`)
+    if (said === undefined)
+      return this.#give(`It wrote a line that is none of the contract: ${line.slice(0, 200)}`)
     if ('event' in said) return this.#do(said)
     const name = (this.#options.cases ?? CASES)[this.#cases.length]
     if (said.case !== name)

@@ -18,7 +18,12 @@ export async function startStubBroker(): Promise<{ readonly url: string; stop():
     response.write(`${line}\n${last}\n`, () => request.socket.end())
   })
   new WebSocketServer({ server }).on('connection', (socket, request) => {
-    const record = { ...RECORD, key: request.headers.origin ?? 'no origin', form: 'text', size: LARGE_FRAME_BYTES }
+    const record = {
+      ...RECORD,
+      key: request.headers.origin ?? 'no origin',
+      form: 'text',
+      size: LARGE_FRAME_BYTES,
+    }
     const header = Buffer.from(JSON.stringify({ type: 'records', records: [record], cursor: 'stub' }))
     const length = Buffer.alloc(4)
     length.writeUInt32BE(header.length)
@@ -26,5 +31,8 @@ export async function startStubBroker(): Promise<{ readonly url: string; stop():
     socket.send(Buffer.concat([length, header, Buffer.alloc(LARGE_FRAME_BYTES, 'x')]))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, stop: () => void server.close() }
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    stop: () => void server.close(),
+  }
 }

@@ -10,7 +10,7 @@ import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
 import { Tail } from '../../../console/records/tail/tail.ts'
 import type { Frame, Stream } from '../../../console/api/stream-protocol.ts'
 import { ask } from '../../system/browser/support/sample-data.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { startLocalBroker } from '../../support/local-broker.ts'
 import { within } from '../../support/eventually.ts'
 
 const VIEW: TailView = {
@@ -83,7 +83,7 @@ const range = (from: number, count: number, step = 1) =>
   Array.from({ length: count }, (_, index) => from + index * step)
 
 test('the tail of a topic', async (t) => {
-  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const { publicUrl: url } = await startLocalBroker(t, { autoCreateTopics: true })
   const create = (topic: string) =>
     ask(url, `PUT /v1/topics/${topic}`, { partitions: 3, replicationFactor: 1 })
   /** Record n goes to partition n % 3, and has the time n. */

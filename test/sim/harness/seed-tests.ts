@@ -6,12 +6,13 @@ import type { RunOptions, RunResult } from './runner.ts'
 
 type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<RunResult>
 
-/** The short suite sets FEW_SEEDS. It runs one seed in fifty and skips the other simulator tests. */
-const areFew = process.env['FEW_SEEDS'] !== undefined
+/** `few`, in `npm test`, runs one seed in fifty and skips the other tests. `all` runs every seed, and the default about a sixth. */
+const { SEEDS = 'some' } = process.env
+const areFew = SEEDS === 'few'
 /** In CI, the simulators get only idle CPU time until the other tests have ended. */
 const timeout = 1_800_000
 
-export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with FEW_SEEDS' : false
+export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with SEEDS=few' : false
 const LONG = { skip: SKIPPED_WITH_FEW_SEEDS, timeout }
 
 export function seedsFrom(first: number, count: number): number[] {
@@ -28,7 +29,8 @@ export async function assertPasses(simulate: Simulate, seeds: readonly number[])
 }
 
 export function testSeeds(simulate: Simulate, first: number, count: number): void {
-  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 50) : count)
+  const some = Math.min(count, Math.max(40, Math.ceil(count * 0.15)))
+  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 50) : SEEDS === 'all' ? count : some)
   test(`seeds ${first} to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
 }
 

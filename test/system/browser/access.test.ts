@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { bearer } from '../../services/access/secured-cluster.ts'
+import { bearer } from '../access/secured-cluster.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import {
   accessibilityFindings,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bearer, startSecured } from '../../services/access/secured-cluster.ts'
+import { bearer, startSecured } from '../access/secured-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { test, type TestContext } from 'node:test'
 import type { Page } from 'playwright-core'
-import { startSecured } from '../../services/access/secured-cluster.ts'
+import { startSecured } from '../access/secured-cluster.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { AUDIENCE, CLIENT_ID, startProvider } from './support/openid-provider.ts'
 

@@ -47,7 +47,7 @@ export const redirectResponse = {
   headers: z.object({ Location: z.string().describe('The same URL on that broker.') }),
 }
 
-/** `example` is a whole body; test/api/conformance/examples.test.ts sends it. */
+/** `example` is a whole body; test/system/examples/api-examples.test.ts sends it. */
 export function json<Schema extends z.ZodType>(schema: Schema, example?: unknown) {
   return { 'application/json': example === undefined ? { schema } : { schema, example } }
 }

@@ -12,7 +12,7 @@ const EVENT_REFERENCES = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFER
 const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
 const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
 
-/** A session, frame by frame; test/api/conformance/examples.test.ts sends them. */
+/** A session, frame by frame; test/system/examples/api-examples.test.ts sends them. */
 const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   subscribe: {
     type: 'subscribe',

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
-import { Write, type PartOutcome } from '../../service/produce/write.ts'
+import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
 import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
@@ -128,7 +128,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     },
     body: 'record',
     async handle(exchange, { params, query, headers }) {
-      const write = new Write(exchange, params.topic, exchange.body.length)
+      const write = new ProduceRequest(exchange, params.topic, exchange.body.length)
       try {
         const draft = draftFromRequest(exchange, query, headers['record-timestamp'])
         const options = appendOptionsOf(exchange, headers, query.acks)
@@ -172,7 +172,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     },
     body: 'batch',
     async handle(exchange, { params, query, headers }) {
-      const write = new Write(exchange, params.topic, exchange.body.length)
+      const write = new ProduceRequest(exchange, params.topic, exchange.body.length)
       try {
         const options = appendOptionsOf(exchange, headers, query.acks)
         const records = parseBatch(exchange.body)

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
-import { isRefusal } from '../../service/audit.ts'
+import { isDenial } from '../../service/audit.ts'
 import type { Caller } from '../../service/caller.ts'
 import { findGroupTarget, type GroupTarget } from '../../service/groups/lookup.ts'
 import { GroupSubscription } from '../../service/groups/subscription.ts'
@@ -209,6 +209,6 @@ class SimpleSubscription implements ServedSocket {
         },
       )
     // A client that has lost its right may ignore the close frame, and must not keep its share of a group.
-    if (isRefusal(error)) void this.#source?.end?.()
+    if (isDenial(error)) void this.#source?.end?.()
   }
 }

@@ -26,7 +26,7 @@ export interface RecordReceipt {
   readonly duplicate: boolean
 }
 
-/** Lets a protocol reject a write before it reads the bytes. `Write` checks again. Errors: 'overloaded'. */
+/** Lets a protocol reject a write before it reads the bytes. `ProduceRequest` checks again. Errors: 'overloaded'. */
 export function checkWriteRoom({ service, meter }: Caller, byteCount: number): void {
   service.admission.check(meter.writer, byteCount)
 }
@@ -35,7 +35,7 @@ export function checkWriteRoom({ service, meter }: Caller, byteCount: number): v
  * One request to store records. Create it before the records are parsed, because under overload rejecting must be much cheaper
  * than storing. Then find its topic, `planAppend`, and `append`. Always call `end`.
  */
-export class Write {
+export class ProduceRequest {
   readonly #caller: Caller
   readonly #need: Need & { readonly topic: string }
   readonly #leave: () => void

@@ -2,7 +2,7 @@
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { progressName, redriveCommand, unredrivenText } from '../../../services/groups/port/status.ts'
-import { getGroup, getTopic, groupPath, recordCount, type GroupName } from '../../client/calls.ts'
+import { getGroup, getTopic, groupPath, recordCount, type NamedGroup } from '../../client/calls.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
 import { isProblemWith } from '../../client/errors.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -44,7 +44,7 @@ export async function redrive(run: GroupRun<{ from?: string }>): Promise<void> {
   })
 }
 
-async function copyAll(run: GroupRun, progress: GroupName): Promise<void> {
+async function copyAll(run: GroupRun, progress: NamedGroup): Promise<void> {
   const { topic, output } = run
   const from = progress.topic
   const partitionCount = (await getTopic(run.cluster, topic)).partitions.length
@@ -114,7 +114,7 @@ function namingLetter(
   error: unknown,
   { partition, offset }: Letter,
   { topic }: GroupRun,
-  progress: GroupName,
+  progress: NamedGroup,
 ): unknown {
   if (!isProblemWith(error, 'record-too-large')) return error
   return new CommandError(
@@ -141,7 +141,7 @@ export async function deadLetterText(run: GroupRun, from: string): Promise<strin
   ].join('\n')
 }
 
-async function fetchLetters({ api }: ClusterClient, progress: GroupName) {
+async function fetchLetters({ api }: ClusterClient, progress: NamedGroup) {
   const params = { path: groupPath(progress), query: FETCH_QUERY }
   const text = await dataOf(api.POST(`${GROUP_ROUTE}/fetch`, { params, parseAs: 'text' }))
   const { delivery, why, records } = JSON.parse(text) as Schemas['Fetched']

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { GroupName } from '../../client/calls.ts'
+import type { NamedGroup } from '../../client/calls.ts'
 import { withHint } from '../../client/errors.ts'
 import { POSITIONS } from '../../process/arguments.ts'
 import type { Output } from '../../process/output.ts'
@@ -8,7 +8,7 @@ import { withClientOptions, type ClientOptions } from '../options.ts'
 export const GROUP_ROUTE = '/v1/topics/{topic}/groups/{group}'
 
 /** The group, the options and the output of one run of a subcommand. */
-export type GroupRun<Options = unknown> = GroupName &
+export type GroupRun<Options = unknown> = NamedGroup &
   ClientOptions &
   Readonly<Options> & { readonly output: Output }
 
@@ -35,7 +35,7 @@ export function subcommands(parent: Command, output: Output) {
   }
 }
 
-function hintsFor({ topic, name }: GroupName): Readonly<Record<string, string>> {
+function hintsFor({ topic, name }: NamedGroup): Readonly<Record<string, string>> {
   return {
     'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
     'group-not-found': `To see the groups: synod group list ${topic}`,
@@ -50,6 +50,6 @@ export function print({ json, output }: GroupRun, result: object, text: string):
   output.line(json === true ? JSON.stringify(result) : text)
 }
 
-export function title({ topic, name }: GroupName): string {
+export function title({ topic, name }: NamedGroup): string {
   return `group ${name} of ${topic}`
 }

@@ -10,7 +10,7 @@ const CANDIDATES_MAX = 10
 const TYPES = /^(?:application\/)?(?:jwt|at\+jwt|jose)$/i
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-/** A JWS in compact form. Nothing in it can be trusted before `signerOf` has found a key. */
+/** A JWS in compact form. Nothing in it can be trusted before `findSigningKey` has found a key. */
 export interface Signed {
   readonly text: string
   readonly algorithm: Algorithm
@@ -63,7 +63,10 @@ export function candidatesFor({ algorithm, keyId }: Signed, keys: readonly Publi
 }
 
 /** The key that made the signature, if it is one of these. */
-export async function signerOf(signed: Signed, keys: readonly PublicJwk[]): Promise<PublicJwk | undefined> {
+export async function findSigningKey(
+  signed: Signed,
+  keys: readonly PublicJwk[],
+): Promise<PublicJwk | undefined> {
   const options = { algorithms: [signed.algorithm] }
   for (const key of candidatesFor(signed, keys))
     if (await compactVerify(signed.text, key, options).catch(() => false)) return key

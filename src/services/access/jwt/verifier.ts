@@ -13,7 +13,7 @@ import {
   readObject,
   readSigned,
   rejected,
-  signerOf,
+  findSigningKey,
   type Signed,
 } from './signature.ts'
 
@@ -118,12 +118,12 @@ export class JwtVerifier implements Jwts {
 
   async #verify(signed: Signed, { issuer, keys }: Known, address: string): Promise<JwtIdentity> {
     let tried = keys.current
-    let signer = await this.#signerOf(signed, tried, address)
+    let signer = await this.#findSigningKey(signed, tried, address)
     // The issuer may have a new key. A fetch that is already running may be too early for it, so another can follow.
     for (const update of [() => keys.fetching, () => keys.refresh()]) {
       if (signer !== undefined) break
       await update()
-      if (keys.current !== tried) signer = await this.#signerOf(signed, (tried = keys.current), address)
+      if (keys.current !== tried) signer = await this.#findSigningKey(signed, (tried = keys.current), address)
     }
     if (signer === undefined) throw unverified(signed, keys)
     // Parsed again, because forged claims can take twenty times their size in memory while they wait.
@@ -142,13 +142,13 @@ export class JwtVerifier implements Jwts {
     return { kind: 'jwt', issuerName: issuer.name, ...statementOf(claims, issuer, nowMs), proof }
   }
 
-  async #signerOf(
+  async #findSigningKey(
     signed: Signed,
     keys: readonly PublicJwk[],
     address: string,
   ): Promise<PublicJwk | undefined> {
     if (candidatesFor(signed, keys).length === 0) return undefined
-    return this.checks.run(strangerAt(address), () => signerOf(signed, keys))
+    return this.checks.run(strangerAt(address), () => findSigningKey(signed, keys))
   }
 
   /** The cache only saves the verification of the signature. `Authenticator.resolve` checks expiry and rules. */

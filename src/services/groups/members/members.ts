@@ -5,7 +5,7 @@ import type { PartitionPlacement } from '../../../base/topic.ts'
 import type { CoordinatorHost, GroupKey } from '../coordinator/leadership.ts'
 import type { MemberHeartbeat, MemberId } from '../coordinator/member-messages.ts'
 import { groupKey, type ShardRouter } from '../shard-router.ts'
-import { outputSource } from '../source.ts'
+import { outputSource } from '../delivery-token.ts'
 import { LocalMember, type AcceptedJoin } from './local-member.ts'
 import { ShardHeartbeats } from './shard-heartbeats.ts'
 

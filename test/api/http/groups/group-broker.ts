@@ -1,28 +1,13 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 
-import { startBroker, type RunningBroker } from '../../../../src/broker/broker.ts'
-import { loadConfig } from '../../../../src/broker/config/config.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { tempDir } from '../../../support/temp-dir.ts'
+import { startLocalBroker, type BrokerFlags } from '../../../support/local-broker.ts'
 import { checkedApi } from '../support/open-gateway.ts'
 
 /** A real broker in this process. Subtests share it, each with its own topic. */
-export async function startGroupBroker(t: TestContext, more: Record<string, string | boolean> = {}) {
-  const started: RunningBroker[] = []
-  t.after(() => started[0]?.stop())
-  const flags = {
-    brokerId: '1',
-    dataFolder: tempDir(t),
-    'public.port': '0',
-    'internal.port': '0',
-    groupShards: '3',
-    logLevel: 'error',
-    ...more,
-  }
-  const broker = await startBroker(loadConfig({ file: undefined, env: {}, flags }).config)
-  started.push(broker)
-  await broker.ready
+export async function startGroupBroker(t: TestContext, more: BrokerFlags = {}) {
+  const broker = await startLocalBroker(t, { groupShards: '3', ...more })
   const url = broker.publicUrl
   const api = checkedApi(url)
   let topicCount = 0

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { ALGORITHMS } from '../../../../src/services/access/issuers.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { readKeySet } from '../../../../src/services/access/jwt/public-keys.ts'
-import { readSigned, signerOf } from '../../../../src/services/access/jwt/signature.ts'
+import { readSigned, findSigningKey } from '../../../../src/services/access/jwt/signature.ts'
 import { ToolMissing, type CheckOutcome } from '../prepare.ts'
 
 const MODULE = 'github.com/c2sp/wycheproof@v0.0.0-20260902155932-3fa63dd0344a'
@@ -57,7 +57,7 @@ export async function checkWithJwsVectors(): Promise<CheckOutcome> {
 
 async function accepts(jws: string, keys: readonly object[]): Promise<boolean> {
   try {
-    return (await signerOf(readSigned(jws), readKeySet({ keys })!.keys)) !== undefined
+    return (await findSigningKey(readSigned(jws), readKeySet({ keys })!.keys)) !== undefined
   } catch (error) {
     if (error instanceof SynodError) return false
     throw error

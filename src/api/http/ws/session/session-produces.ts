@@ -1,7 +1,7 @@
 import { hasCode, SynodError } from '../../../../base/errors.ts'
 import type { Topic } from '../../../../base/topic.ts'
 import { planAppend } from '../../../service/produce/plan.ts'
-import { Write } from '../../../service/produce/write.ts'
+import { ProduceRequest } from '../../../service/produce/write.ts'
 import { draining } from '../../../service/service.ts'
 import { resultsJson } from '../../records/receipts.ts'
 import { CLOSE_CODE } from '../socket/close-code.ts'
@@ -61,9 +61,9 @@ export class SessionProduces {
     const ownProducer = producer?.gaps === true ? undefined : producer
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
-    let write: Write | undefined
+    let write: ProduceRequest | undefined
     try {
-      write = new Write(caller, frame.topic, data.length)
+      write = new ProduceRequest(caller, frame.topic, data.length)
       const records = codec.recordsOf(data, frame)
       const topic = await this.#inOrder(frame.topic, write.findTopic())
       const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })

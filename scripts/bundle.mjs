@@ -1,0 +1,80 @@
+// Puts the command and the broker, with the libraries that they use, into one folder that needs only Node: dist/synod. A broker is
+// ready in half the time when it does not look for 500 modules. Tests of single modules run what tsc compiles. Tests of processes
+// run this folder, and the packages contain it.
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { build } from 'esbuild'
+import { bundleConsole } from '../console/bundle.mjs'
+
+// esbuild's process inherits this. It lives for a second, and would spend a quarter of that on collecting garbage.
+process.env.GOGC ??= 'off'
+
+const OUT = 'dist/synod'
+/** The compiled libraries that go into the folder. A broker syncs folders, which Windows does not allow. */
+const NATIVE = {
+  'classic-level': ['linux-x64', 'linux-arm64', 'darwin-x64+arm64'],
+  bufferutil: ['linux-x64', 'linux-arm64', 'darwin-x64', 'darwin-arm64'],
+}
+const UNSUPPORTED = `Brokers run on Linux (x64, or arm64 with glibc), on macOS, and on Windows inside WSL, but LevelDB does not load on`
+
+/** Makes these libraries look for their binaries in the folder instead of in node_modules. */
+const nativeLibraries = {
+  name: 'native libraries',
+  setup(bundler) {
+    const folderOf = (name) => `require('node:url').fileURLToPath(new URL('native/${name}', bundleUrl))`
+    bundler.onLoad({ filter: /bufferutil[\\/]index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace('__dirname', folderOf('bufferutil')),
+    }))
+    bundler.onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({
+      contents: `try {
+        module.exports = require('node-gyp-build')(${folderOf('classic-level')})
+      } catch (cause) {
+        const reason = cause.code === 'ERR_DLOPEN_FAILED' ? ' (' + cause.message.split('\\n')[0] + ')' : ''
+        const sentence = '${UNSUPPORTED} ' + process.platform + '-' + process.arch + reason + '.'
+        throw Object.assign(new Error(sentence, { cause }), { code: 'unsupported-platform' })
+      }`,
+    }))
+  },
+}
+
+/** Zod's 60 translations would be a tenth of the code that each broker parses at its start. */
+const englishOnly = {
+  name: 'English only',
+  setup(bundler) {
+    bundler.onLoad({ filter: /zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({ contents: '' }))
+  },
+}
+
+const brokerBuild = build({
+  entryPoints: ['src/cli/main.ts', 'src/replication/storage/leveldb/journal-reading.ts'],
+  entryNames: '[name]',
+  outbase: '.',
+  outdir: OUT,
+  bundle: true,
+  // Each command stays apart, so that none waits for another's code.
+  splitting: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node20',
+  metafile: true,
+  plugins: [nativeLibraries, englishOnly],
+  // Some libraries are CommonJS, and ask for modules of Node.
+  banner: {
+    js: "import { createRequire } from 'node:module'; const bundleUrl = import.meta.url, require = createRequire(bundleUrl);",
+  },
+  logLevel: 'warning',
+})
+
+const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console.json`)])
+// The packages list the licences of these files.
+writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
+
+// Removed first, because overwriting a binary would crash the brokers that have loaded it.
+rmSync(`${OUT}/native`, { recursive: true, force: true })
+for (const [name, platforms] of Object.entries(NATIVE)) {
+  // On any other platform, npm has compiled the library into build/Release.
+  for (const folder of [...platforms.map((platform) => `prebuilds/${platform}`), 'build/Release']) {
+    const from = `node_modules/${name}/${folder}`
+    if (existsSync(from)) cpSync(from, `${OUT}/native/${name}/${folder}`, { recursive: true })
+  }
+}
+cpSync('openapi/openapi.yaml', `${OUT}/openapi.yaml`)

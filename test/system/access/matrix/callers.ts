@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict'
+import { Agent } from 'node:https'
+import type { TestContext } from 'node:test'
+import { generateKey } from '../../../../src/services/access/keys.ts'
+import { clusterSecretToken, signToken } from '../../../../src/services/access/tokens.ts'
+import { tempDir } from '../../../support/temp-dir.ts'
+import { launchTlsCluster, type TlsCluster } from '../../../support/tls/tls-cluster.ts'
+import { tlsCall } from '../../../support/tls/tls-call.ts'
+import { SigningKey, TestIssuer } from '../../../services/access/issuers/test-issuer.ts'
+import { bearer } from '../secured-cluster.ts'
+
+/** One column of the matrix. */
+export interface MatrixCaller {
+  readonly about: string
+  readonly agent: Agent
+  /** Most operations take no credentials in the URL, and respond with 400. */
+  readonly isInUrl?: true
+  /** Called for each request, because some credentials work only once or only briefly. */
+  credentials(): Promise<{ readonly headers?: Record<string, string>; readonly ticket?: string }>
+}
+
+const SINGLE_GRANTS = ['read', 'produce', 'manage'].flatMap((right) => [`${right}:orders`, `${right}:other`])
+const GRANT_SETS = [
+  [],
+  ...[...SINGLE_GRANTS, 'join:mailer'].map((grant) => [grant]),
+  ['read:orders', 'join:mailer'],
+  ['read:orders', 'join:other'],
+  ['read:other', 'join:mailer'],
+  ['read:ord*', 'manage:*'],
+  ['observe'],
+  ['operate'],
+  ['admin'],
+]
+/** The grants of all the other kinds of credentials, so that their columns can be compared. */
+const READ = ['read:orders']
+const OTHER_SITE = 'https://shop.example'
+
+/** Starts a broker with TLS, the topic `orders` and its group `mailer`, and creates every kind of credentials. */
+export async function startMatrix(t: TestContext): Promise<{ url: string; callers: MatrixCaller[] }> {
+  const started: { cluster?: TlsCluster } = {}
+  t.after(() => started.cluster?.stop())
+  const { brokers, authority, secret } = (started.cluster = await launchTlsCluster({
+    folder: tempDir(t),
+    brokers: 1,
+    flags: (files) => [
+      ...files.flags('public'),
+      ...['--public-tls-client-ca-file', files.caFile, '--allowed-origins', OTHER_SITE],
+    ],
+  }))
+  const { url } = brokers[0]!
+  const secretBytes = Buffer.from(secret, 'hex')
+  const agentWith = (pair = {}) => new Agent({ ca: authority.pair.cert, keepAlive: true, ...pair })
+  const agent = agentWith()
+  const send = async (request: string, body: object = {}, credential = clusterSecretToken(secretBytes)) => {
+    const [method, path] = request.split(' ')
+    const options = {
+      method,
+      agent,
+      headers: bearer(credential),
+      body: method === 'DELETE' ? '' : JSON.stringify(body),
+    }
+    const { status, text, headers } = await tlsCall(`${url}${path}`, options)
+    assert.ok(status < 300, `${request}: ${text}`)
+    const fields = JSON.parse(text || '{}') as Record<'id' | 'key' | 'token' | 'ticket', string>
+    return { ...fields, cookie: headers['set-cookie']?.[0]?.split(';')[0] ?? '' }
+  }
+  const createKey = (grants: readonly string[], more = {}) =>
+    send('POST /v1/keys', { name: 'app', grants, ...more })
+
+  await send('PUT /v1/topics/orders')
+  await send('POST /v1/topics/orders/records')
+  await send('PUT /v1/topics/orders/groups/mailer')
+  const issuer = await TestIssuer.start(t)
+  await send('PUT /v1/issuers/corp', issuer.spec({ rules: [{ claim: 'sub', value: 'ada', grants: READ }] }))
+  await send('PUT /v1/issuers/machines', {
+    kind: 'certificate',
+    rules: [{ claim: 'cn', value: 'ada', grants: READ }],
+  })
+  const [reader, admin, revoked] = [
+    await createKey(READ),
+    await createKey(['admin']),
+    await createKey(['admin']),
+  ]
+  const revokedToken = (await send('POST /v1/tokens', {}, revoked.key)).token
+  await send(`DELETE /v1/keys/${revoked.id}`)
+  const { cookie } = await send('POST /v1/login', {}, reader.key)
+
+  const withHeaders = (about: string, headers: Record<string, string>, own = agent): MatrixCaller => ({
+    about,
+    agent: own,
+    credentials: async () => ({ headers }),
+  })
+  const withBearer = (about: string, credential: string) => withHeaders(about, bearer(credential))
+  const callers = [
+    withHeaders('no credentials', {}),
+    withBearer('an unknown key', generateKey().text),
+    withBearer('a revoked admin key', revoked.key),
+    withBearer(
+      'an expired admin key',
+      (await createKey(['admin'], { expiresAt: '2020-01-01T00:00:00Z' })).key,
+    ),
+    withBearer('a token of a revoked admin key', revokedToken),
+    withBearer(
+      'an expired token of an admin key',
+      signToken(secretBytes, { kind: 'token', keyId: admin.id, expiresAtMs: 1 }),
+    ),
+    withBearer('a JWT with a forged signature', new SigningKey('first').sign(issuer.claims())),
+    withHeaders('a login cookie, on a page of an allowed other site', { cookie, origin: OTHER_SITE }),
+  ]
+  for (const grants of GRANT_SETS)
+    callers.push(
+      withBearer(`a key with ${grants.join(' and ') || 'no grants'}`, (await createKey(grants)).key),
+    )
+  callers.push(
+    {
+      about: 'a token of the cluster secret',
+      agent,
+      credentials: async () => ({ headers: bearer(clusterSecretToken(secretBytes)) }),
+    },
+    withBearer(
+      'a token with read:orders, of an admin key',
+      (await send('POST /v1/tokens', { grants: READ }, admin.key)).token,
+    ),
+    withBearer('a JWT with read:orders', issuer.jwt()),
+    withHeaders(
+      'a client certificate with read:orders',
+      {},
+      agentWith(await authority.issue({ commonName: 'ada' })),
+    ),
+    withHeaders('a login cookie with read:orders, on the broker’s own page', { cookie, origin: url }),
+    {
+      about: 'a ticket with read:orders (400: the operation takes no ticket)',
+      isInUrl: true,
+      agent,
+      credentials: () => send('POST /v1/tickets', {}, reader.key),
+    },
+  )
+  t.after(() => callers.forEach((caller) => caller.agent.destroy()))
+  return { url, callers }
+}

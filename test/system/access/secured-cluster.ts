@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { KEY_TEXT } from '../../../src/services/access/keys.ts'
+import { TICKET_TEXT } from '../../../src/services/access/tickets.ts'
+import { TOKEN_TEXT } from '../../../src/services/access/tokens.ts'
+import { checkAgainstDocument } from '../../api/http/support/document-check.ts'
+import { startDev, type DevCluster, type DevOptions } from '../../support/dev-cluster.ts'
+import { call, type Answer } from '../api.ts'
+
+export interface TestKey {
+  readonly id: string
+  readonly key: string
+}
+
+export interface RequestOptions {
+  readonly body?: unknown
+  readonly broker?: string
+  readonly headers?: Record<string, string>
+}
+
+/** Real brokers with a first key. */
+export interface SecuredCluster extends DevCluster {
+  readonly admin: TestKey
+  /** Sends `GET /v1/topics`, or similar, to broker 1 by default, and checks the response against the API document. */
+  as(credential: string | undefined, request: string, options?: RequestOptions): Promise<Answer>
+  createKey(grants: readonly string[], more?: object): Promise<TestKey>
+}
+
+export function bearer(credential: string | undefined): Record<string, string> {
+  return credential === undefined ? {} : { authorization: `Bearer ${credential}` }
+}
+
+/** The cluster secret that `synod dev` keeps in its folder. */
+export function devSecret(folder: string): Buffer {
+  const file = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as { clusterSecret: string }
+  return Buffer.from(file.clusterSecret, 'hex')
+}
+
+/** After the test, it searches the brokers' logs for credentials. */
+export async function startSecured(t: TestContext, options: DevOptions = {}): Promise<SecuredCluster> {
+  const started: { folder?: string } = {}
+  t.after(() => started.folder === undefined || assertNoSecretsLogged(started.folder))
+  const cluster = await startDev(t, options)
+  started.folder = cluster.folder
+  const as: SecuredCluster['as'] = async (credential, request, { body, broker = '1', headers } = {}) => {
+    const [method = '', path = ''] = request.split(' ')
+    const init = { method, headers: { ...bearer(credential), ...headers } }
+    const answer = await call(
+      cluster.broker(broker).url,
+      path,
+      body === undefined ? init : { ...init, body: Buffer.from(JSON.stringify(body)) },
+    )
+    if (answer.headers.get('content-type')?.includes('json') === true)
+      checkAgainstDocument(method, path, { ...answer, text: JSON.stringify(answer.body) })
+    return answer
+  }
+  const create = async (credential: string | undefined, spec: object) => {
+    const { status, body } = await as(credential, 'POST /v1/keys', { body: spec })
+    assert.equal(status, 201, JSON.stringify(body))
+    return body as unknown as TestKey
+  }
+  const admin = await create(undefined, { name: 'ops', grants: ['admin'] })
+  return {
+    ...cluster,
+    admin,
+    as,
+    createKey: (grants, more) => create(admin.key, { name: 'app', grants, ...more }),
+  }
+}
+
+function assertNoSecretsLogged(folder: string): void {
+  for (const name of readdirSync(folder).filter((each) => each.endsWith('.log'))) {
+    const log = readFileSync(join(folder, name), 'utf8')
+    for (const secret of [KEY_TEXT, TOKEN_TEXT, TICKET_TEXT])
+      assert.doesNotMatch(log, secret, `${name} contains a secret.`)
+  }
+}

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { followExamples } from './examples.ts'
+import { Reader } from '../../docs/reader.ts'
+import { snippetsOf } from '../../docs/snippets.ts'
+
+/** The snippets need curl and the standard POSIX tools. */
+const without = process.platform === 'win32' ? 'The tour is for a POSIX shell.' : false
+
+test('docs/tour.md does what it shows, from the first line to the last', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/tour.md', 'utf8'))
+  assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of snippets) {
+    assert.ok(snippet.shown !== undefined, `Line ${snippet.line} shows no answer.`)
+    await reader.follow(snippet)
+  }
+  await followExamples(reader, 'typescript')
+  await reader.stop()
+})
+
+test('the snippets of README.md work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('README.md', 'utf8'))
+  assert.ok(snippets.length >= 8, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  reader.have('app.ndjson', '{"text":"started"}\n')
+  for (const snippet of snippets) await reader.follow(snippet)
+  await followExamples(reader, 'typescript')
+  await reader.stop()
+})
+
+test('the snippets of docs/groups.md work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/groups.md', 'utf8'))
+  assert.ok(snippets.length >= 8, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  await reader.stop()
+})
+
+test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
+  const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
+  assert.ok(created.length > 0)
+  const earlier = ['README.md', 'docs/tour.md'].map((page) => readFileSync(page, 'utf8')).join()
+  for (const topic of created)
+    assert.doesNotMatch(earlier, new RegExp(`(topics/|create |produce )${topic}\\b`))
+})
