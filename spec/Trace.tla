@@ -54,7 +54,8 @@ HasLeft(r, m) ==
   CASE m.kind = "Prepare"  -> m \in sent
     [] m.kind = "Promise"  -> \E p \in PromisesFor(m.ballot) :
                                 p.from = r /\ p.acceptedBallot = m.acceptedBallot /\ Len(p.log) = m.lastSlot
-    [] m.kind = "Accepted" -> m.ballot \in DOMAIN ballots /\ ballots[m.ballot].votes[r] >= m.lastSlot
+    [] m.kind = "Accepted" -> /\ m.ballot \in DOMAIN ballots /\ ballots[m.ballot].votes[r] >= m.lastSlot
+                              /\ IsDurable(replica[r], m)
     [] m.kind = "SyncRequest" -> IsDurable(replica[r], m)
 
 \* A process has started, and its store has returned `e`.
