@@ -73,7 +73,11 @@ test('every operation works without a protocol, and authorizes by itself', async
         credit: { records: 0, bytes: 0 },
         isAutoAck: false,
       })
-      await subscription.join(group).finally(() => subscription.end('leave'))
+      try {
+        await subscription.join(group)
+      } finally {
+        await subscription.end('leave')
+      }
     },
   }
   for (const [operation, run] of Object.entries(operations)) {

@@ -149,7 +149,7 @@ const CASES: Readonly<Record<string, Case>> = {
     },
   },
 
-  'a client that leaves costs nothing any more': {
+  'a client that leaves releases all that it held': {
     except: ['record'],
     async run(read, { log, ports, service }) {
       const leaving = new AbortController()
@@ -184,7 +184,7 @@ const CASES: Readonly<Record<string, Case>> = {
     },
   },
 
-  'a key that is revoked while it waits is told at once': {
+  'a key that is revoked while it waits gets the error at once': {
     except: ['record'],
     async run(read, scene) {
       const pending = read({ from: 'latest' })

@@ -31,7 +31,7 @@ export interface Sent {
   readonly producer?: { readonly id: string; readonly epoch: number; readonly seq: number }
 }
 
-type Json = Readonly<Record<string, any>>
+type Json = Readonly<Record<string, unknown>>
 
 export type ProduceWay = (scene: Scene, sent: Sent) => Promise<{ receipt?: Json; problem?: ProblemBody }>
 
@@ -44,7 +44,7 @@ export const PRODUCE_WAYS = {
   },
   async batch(scene, sent) {
     const result = await post(scene, sent, 'batches', Buffer.from(JSON.stringify({ records: [sent.record] })))
-    return result.receipt === undefined ? result : { receipt: result.receipt['results'][0] }
+    return result.receipt === undefined ? result : { receipt: (result.receipt['results'] as Json[])[0]! }
   },
   ingest: (scene, sent) => post(scene, sent, 'ingest', Buffer.from(JSON.stringify(sent.record))),
   'session (JSON)': (scene, sent) => produceFrame(scene, 'synod.v1.json', sent, JSON.stringify),
@@ -63,12 +63,14 @@ function valueOf({ text, base64 = '' }: RecordJson): Buffer {
 /** Drops the undefined fields. */
 function texts(fields: Json): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(fields).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
+    Object.entries(fields).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, `${value as string | number}`]],
+    ),
   )
 }
 
 function urlOf(scene: Scene, topic: string | undefined, rest: string, query: Json = {}): string {
-  return `${scene.url}/v1/topics/${topic ?? scene.topic.name}/${rest}?${new URLSearchParams(texts(query))}`
+  return `${scene.url}/v1/topics/${topic ?? scene.topic.name}/${rest}?${new URLSearchParams(texts(query)).toString()}`
 }
 
 async function post(
@@ -101,8 +103,8 @@ async function produceFrame(
 ): ReturnType<ProduceWay> {
   const frame = encode({ type: 'produce', id: 'p', topic, records: [record], ...more })
   for await (const { type, results, problem } of messages(scene, `${scene.url}/v1/ws`, { protocol, frame })) {
-    if (type === 'produced') return { receipt: results[0] }
-    if (type === 'error') return { problem }
+    if (type === 'produced') return { receipt: (results as Json[])[0]! }
+    if (type === 'error') return { problem: problem as ProblemBody }
   }
   throw new Error('The session ended without a response.')
 }
@@ -154,8 +156,8 @@ function readWay(source: (scene: Scene, wanted: Wanted) => AsyncIterable<Json>):
   return async (scene, wanted) => {
     const result: Awaited<ReturnType<ReadWay>> = { records: [] }
     for await (const item of source(scene, wanted)) {
-      if ('problem' in item) return { ...result, problem: item['problem'] }
-      if ('lost' in item) result.lost = item['lost']
+      if ('problem' in item) return { ...result, problem: item['problem'] as ProblemBody }
+      if ('lost' in item) result.lost = item['lost'] as number
       else if (result.records.push(item) === (wanted.count ?? 1)) break
     }
     return result
@@ -169,7 +171,7 @@ function get(scene: Scene, { topic, signal }: Wanted, rest: string, query?: Json
 async function* page(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<Json> {
   const response = await get(scene, wanted, rest, { from: wanted.from, wait: '60s' })
   const body = (await response.json()) as Json
-  yield* response.ok ? body['records'] : [{ problem: body }]
+  yield* response.ok ? (body['records'] as Json[]) : [{ problem: body }]
 }
 
 async function* lines(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<string> {
@@ -189,7 +191,7 @@ async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGe
   const subscribe = { type: 'subscribe', id: 's', sid: 's', topic, from, partitions, credit: PLENTY }
   const frame = protocol.endsWith('bin') ? encodeBinary(subscribe) : JSON.stringify(subscribe)
   for await (const message of messages(scene, `${scene.url}/v1/ws`, { protocol, frame, signal }))
-    if (message['type'] === 'records') yield* message['records']
+    if (message['type'] === 'records') yield* message['records'] as Json[]
     else if (message['type'] === 'reset' || message['type'] === 'error') yield message
 }
 

@@ -15,7 +15,7 @@ import { bounded, count, partitionNumber } from './schemas.ts'
 const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/
 
 /** The highest offset that `RECORD_ID` can name. */
-export const OFFSET_MAX = 10 ** 15 - 1
+const OFFSET_MAX = 10 ** 15 - 1
 
 export const groupNameSchema = z
   .string()

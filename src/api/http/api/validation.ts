@@ -3,6 +3,7 @@ import { z, type RouteConfig } from '@hono/zod-openapi'
 
 import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { invariant } from '../../../base/invariant.ts'
 import { beforeValidation } from '../records/before-validation.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
 import type { Query } from '../server/request.ts'
@@ -22,7 +23,7 @@ interface FieldError {
 type Output<R extends RouteConfig, Part extends string> =
   R['request'] extends Record<Part, infer Schema> ? z.output<Schema> : object
 
-/** What the schemas of a route make of a request, apart from its body. */
+/** What the schemas of a route make of a request, apart from its body. Requests share these objects. */
 export interface RouteInput<R extends RouteConfig> {
   readonly params: Output<R, 'params'>
   readonly query: Output<R, 'query'>
@@ -34,53 +35,62 @@ export function paramNamesOf({ path }: RouteConfig): string[] {
 }
 
 export function queryNamesOf({ request }: RouteConfig): string[] {
-  return namesOf(request?.query)
+  return Object.keys(shapeOf(request?.query))
 }
 
-function namesOf(schema: unknown): string[] {
-  return schema instanceof z.ZodObject ? Object.keys(schema.shape) : []
+function shapeOf(schema: unknown): Readonly<Record<string, z.ZodType>> {
+  return schema instanceof z.ZodObject ? schema.shape : {}
 }
 
 /**
- * Returns the function that applies a route's schemas. They would take 5% of a small produce, so it reuses its results for an
- * empty query, for absent headers and for the same path as before. Errors: 'invalid-parameter'.
+ * Returns the function that applies a route's schemas. Parsing whole objects would take 6% of a small produce, so it checks only
+ * the parameters that are present or required, and reuses its result for the same path as before. Errors: 'invalid-parameter'.
  */
 export function inputReader<R extends RouteConfig>(
   route: R,
 ): (params: readonly string[], query: Query, headers: IncomingHttpHeaders) => RouteInput<R> {
-  const [paramsOf, queryOf, headersOf] = (['params', 'query', 'headers'] as const).map((part) => {
-    const schema = route.request?.[part]
-    return (given: Readonly<Record<string, unknown>>) =>
-      schema instanceof z.ZodObject ? validateParameters(schema, given) : {}
-  })
   const paramNames = paramNamesOf(route)
-  const headerNames = namesOf(route.request?.headers)
+  const paramsOf = partReader(
+    route.request?.params,
+    (texts: readonly string[], name) => texts[paramNames.indexOf(name)],
+  )
+  const queryOf = partReader(route.request?.query, (query: Query, name) => query.get(name))
+  const headersOf = partReader(route.request?.headers, (headers: IncomingHttpHeaders, name) => headers[name])
   let noQuery: object | undefined
-  let noHeaders: object | undefined
   let latest: { readonly given: readonly string[]; readonly params: object } | undefined
   return (given, queryTexts, headerTexts) => {
-    const query =
-      queryTexts.size === 0 ? (noQuery ??= queryOf!({})) : queryOf!(Object.fromEntries(queryTexts))
-    if (latest === undefined || !areEqual(given, latest.given))
-      latest = {
-        given,
-        params: paramsOf!(Object.fromEntries(paramNames.map((name, at) => [name, given[at]]))),
-      }
-    const headers = hasAny(headerTexts, headerNames)
-      ? headersOf!(headerTexts)
-      : (noHeaders ??= headersOf!({}))
-    return { query, params: latest.params, headers } as RouteInput<R>
+    const query = queryTexts.size === 0 ? (noQuery ??= queryOf(queryTexts)) : queryOf(queryTexts)
+    if (latest === undefined || !areEqual(given, latest.given)) latest = { given, params: paramsOf(given) }
+    return { query, params: latest.params, headers: headersOf(headerTexts) } as RouteInput<R>
+  }
+}
+
+function partReader<Source>(
+  schema: unknown,
+  textOf: (source: Source, name: string) => unknown,
+): (source: Source) => object {
+  invariant(
+    !(schema instanceof z.ZodObject) || (schema.def.checks ?? []).length === 0,
+    'Parameters are checked one by one.',
+  )
+  const fields = Object.entries(shapeOf(schema)).map(([name, field]) => {
+    const absent = field.safeParse(undefined)
+    return { name, field, mayBeSkipped: absent.success && absent.data === undefined }
+  })
+  return (source) => {
+    const values: Record<string, unknown> = {}
+    for (const { name, field, mayBeSkipped } of fields) {
+      const text = textOf(source, name)
+      if (text !== undefined || !mayBeSkipped)
+        values[name] = validateParameter(name, field, text as string | undefined)
+    }
+    return values
   }
 }
 
 function areEqual(a: readonly string[], b: readonly string[]): boolean {
   for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false
   return true
-}
-
-function hasAny(headers: IncomingHttpHeaders, names: readonly string[]): boolean {
-  for (const name of names) if (headers[name] !== undefined) return true
-  return false
 }
 
 /** The parameters whose value is a name. */
@@ -90,19 +100,14 @@ const NAMES = ['topic', 'group', 'member']
 const NO_MESSAGE = { error: () => '' }
 
 /**
- * Validates the path parameters, the query or the headers of a request. The message of the failed check becomes the hint:
+ * Validates one path parameter, query parameter or header. The message of the failed check becomes the hint:
  * either a sentence, or 'expected …'. Errors: 'invalid-parameter'.
  */
-function validateParameters<Schema extends z.ZodType<object>>(
-  schema: Schema,
-  given: Readonly<Record<string, unknown>>,
-): z.output<Schema> {
-  const result = schema.safeParse(given)
+function validateParameter(name: string, schema: z.ZodType, text: string | undefined): unknown {
+  const result = schema.safeParse(text)
   if (result.success) return result.data
   // Options slow zod down, so only a failure pays for them.
-  const issue = schema.safeParse(given, NO_MESSAGE).error!.issues[0]!
-  const name = String(issue.path[0])
-  const text = given[name] as string | undefined
+  const issue = schema.safeParse(text, NO_MESSAGE).error!.issues[0]!
   const hint =
     issue.code === 'invalid_value'
       ? unknownWordHint(name, text ?? '', issue.values.map(String))

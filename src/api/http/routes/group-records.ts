@@ -15,7 +15,7 @@ import {
 import type { Log } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import { checkDistinct, recordIdText } from '../../service/groups/deliveries.ts'
-import { findGroupRef, type GroupName } from '../../service/groups/lookup.ts'
+import { findGroupRef, type GroupAddress } from '../../service/groups/lookup.ts'
 import { ONE_BATCH, trimmedTo } from '../../service/log-reads.ts'
 import { PAGE_BYTES, PageItems } from '../../service/read/page.ts'
 import { encodingTurn } from '../../service/read/scheduler.ts'
@@ -248,7 +248,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function list(context: Exchange, name: GroupName, query: z.infer<typeof recordListQuery>) {
+async function list(context: Exchange, name: GroupAddress, query: z.infer<typeof recordListQuery>) {
   const { meter, ports, principal, outgoing: response } = context
   const { state, error, limit = LIST_LIMIT.default, pageToken } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split(':')

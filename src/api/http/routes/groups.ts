@@ -8,7 +8,12 @@ import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
 import type { Caller } from '../../service/caller.ts'
-import { findGroupRef, fullGroupId, resolvePositions, type GroupName } from '../../service/groups/lookup.ts'
+import {
+  findGroupRef,
+  fullGroupId,
+  resolvePositions,
+  type GroupAddress,
+} from '../../service/groups/lookup.ts'
 import { findPartition, topicNotFound } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
@@ -264,7 +269,7 @@ export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision
  */
 async function groupToChange(
   context: RequestContext,
-  name: GroupName,
+  name: GroupAddress,
   ifMatchHeader: string | undefined,
 ): Promise<{ ref: GroupRef; group: GroupInfo; ifRevision: number | undefined }> {
   const ref = await findGroupRef(context, name)

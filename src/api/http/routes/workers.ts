@@ -13,7 +13,7 @@ import {
   settleDelivery,
   type DeliveryRequest,
 } from '../../service/groups/deliveries.ts'
-import type { GroupName } from '../../service/groups/lookup.ts'
+import type { GroupAddress } from '../../service/groups/lookup.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../../service/read/page.ts'
 import { topicIdentity } from '../../service/topics.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
@@ -265,7 +265,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 interface FetchInput {
-  readonly params: GroupName
+  readonly params: GroupAddress
   readonly query: z.output<typeof fetchQuery>
   readonly headers: z.output<typeof fetchKey>
 }

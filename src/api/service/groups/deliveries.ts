@@ -12,7 +12,7 @@ import type { RecordId } from '../../../services/groups/port/status.ts'
 import type { Caller } from '../caller.ts'
 import { encodingTurn } from '../read/scheduler.ts'
 import { draining } from '../service.ts'
-import { consumeNeed, createOnFirstUse, findGroupRef, type GroupName } from './lookup.ts'
+import { consumeNeed, createOnFirstUse, findGroupRef, type GroupAddress } from './lookup.ts'
 
 /** The longest delay that a worker can request for a failed record: 12 hours. */
 export const DELAY_MS_MAX = 43_200_000
@@ -32,7 +32,7 @@ export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
  */
 export async function fetchDelivery(
   caller: Caller,
-  name: GroupName,
+  name: GroupAddress,
   request: DeliveryRequest,
   send: (fetched: Fetched, topic: Topic) => void,
 ): Promise<void> {
@@ -68,7 +68,7 @@ export async function fetchDelivery(
 /** Errors: 'invalid-field' if a record is named twice, and those of `Caller.authorize`, `findGroupRef` and `ConsumerGroups.settle`. */
 export async function settleDelivery(
   caller: Caller,
-  name: GroupName,
+  name: GroupAddress,
   settlement: Settlement,
 ): Promise<Settled> {
   const need = consumeNeed(name)

@@ -18,7 +18,7 @@ import { checkName, findTopic } from '../topics.ts'
 export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 
 /** A group that may not exist. */
-export interface GroupName {
+export interface GroupAddress {
   readonly topic: string
   readonly group: string
 }
@@ -30,7 +30,7 @@ export interface FirstUse {
   readonly from?: string | undefined
 }
 
-export interface JoinRequest extends GroupName, FirstUse {
+export interface JoinRequest extends GroupAddress, FirstUse {
   readonly member?: string | undefined
   /** The `fullGroupId` from an earlier subscription of the same process. */
   readonly id?: string | undefined
@@ -45,12 +45,12 @@ export interface GroupTarget {
   readonly terms: LeaseTerms
 }
 
-export function consumeNeed({ topic, group }: GroupName): Need {
+export function consumeNeed({ topic, group }: GroupAddress): Need {
   return { rule: 'consume', topic, group }
 }
 
 /** For a caller that has been authorized. The group may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
-export async function findGroupRef(caller: Caller, { topic, group }: GroupName): Promise<GroupRef> {
+export async function findGroupRef(caller: Caller, { topic, group }: GroupAddress): Promise<GroupRef> {
   checkName('group', group)
   return { topic: await findTopic(caller, topic), name: group, holder: caller.meter.holder }
 }

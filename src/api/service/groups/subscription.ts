@@ -14,7 +14,7 @@ import {
   type WorkerAck,
   type WorkerEnding,
   type WorkerLink,
-  type WorkerOptions,
+  type WorkerTerms,
 } from './worker.ts'
 
 /** A subscription with its waiting fetch takes as much memory as this many readers of a partition. */
@@ -35,7 +35,7 @@ export class GroupSubscription {
   #joining: Promise<void> | undefined
   #ending: Promise<void> | undefined
 
-  constructor(caller: Caller, link: WorkerLink, options: WorkerOptions) {
+  constructor(caller: Caller, link: WorkerLink, options: WorkerTerms) {
     this.#worker = new ConnectedWorker(caller, link, options)
   }
 

@@ -30,7 +30,7 @@ export interface RecordLease {
   readonly leaseMs?: number
 }
 
-/** What the member of an ordered group is told besides its records. */
+/** What the member of an ordered group receives besides its records. */
 export type MemberEvent =
   | { readonly type: 'assigned'; readonly partitions: Omit<Assignment, 'isolateBelow'>[] }
   | { readonly type: 'revoking'; readonly partitions: PartitionClaim[]; readonly inMs: number }
@@ -46,7 +46,7 @@ export interface WorkerLink {
   readonly silentMs: number
   /** Undefined if records can be sent now. Otherwise ask again when the promise has resolved. */
   room(): Promise<void> | undefined
-  /** Sends records of one partition. `onReceived` asks to be told, in order, which of them have reached the client. */
+  /** Sends records of one partition. `onReceived` is called, in order, with those that have reached the client. */
   send(
     records: readonly GroupRecord[],
     lease: RecordLease,
@@ -57,7 +57,7 @@ export interface WorkerLink {
   keepAlive(leaseMs: number, tick: () => void): void
   /** Charges the caller for an ack that does not finish records. Only such acks can be repeated without end. */
   payWrite(): void
-  /** The subscription has failed. The protocol tells the client, and then calls `GroupSubscription.end`. */
+  /** The subscription has failed. The protocol reports that to the client, and then calls `GroupSubscription.end`. */
   fail(error: unknown): void
   /** Stops `keepAlive`, and forgets the pending `onReceived`. */
   release(): void
@@ -113,7 +113,7 @@ export interface ModeConsumer {
   end(how: WorkerEnding): Promise<void>
 }
 
-export interface WorkerOptions {
+export interface WorkerTerms {
   readonly credit: Credit
   /** A record is acknowledged when the client has received it. */
   readonly isAutoAck: boolean
@@ -127,14 +127,14 @@ export class ConnectedWorker {
   readonly pendingAcks = new Set<Promise<Acked>>()
   consumer: ModeConsumer | undefined
   terms: LeaseTerms = { leaseMs: Infinity, timeoutMs: null }
-  /** The subscription is ending, so the client is told nothing more. */
+  /** The subscription is ending, so nothing more is reported to the client. */
   isEnding = false
   readonly #stopping = new AbortController()
   #credit: Credit
   #unackedCount = 0
   #wake: (() => void) | undefined
 
-  constructor(caller: Caller, link: WorkerLink, { credit, isAutoAck }: WorkerOptions) {
+  constructor(caller: Caller, link: WorkerLink, { credit, isAutoAck }: WorkerTerms) {
     this.caller = caller
     this.link = link
     this.isAutoAck = isAutoAck

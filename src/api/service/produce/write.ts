@@ -109,7 +109,7 @@ export function appendParts(
 
 /** The receipt of the record at `index` in a part. */
 export function receiptOf(
-  { partition, drafts }: Pick<PlanPart, 'partition' | 'drafts'>,
+  { partition, drafts }: PlanPart,
   { baseOffset, appendedAtMs, duplicate }: AppendReceipt,
   index: number,
 ): RecordReceipt {

@@ -145,9 +145,10 @@ export async function readPartitionPage<Item extends Encoded>(
     log.read({ topic, partition, fromOffset, recordsMax, bytesMax, waitMs, signal, freshness })
   const waitThenRead = (signal: AbortSignal) =>
     read(request.waitMs, signal).catch((error: unknown) => {
-      // If the wait is interrupted, return the records that are available now.
-      if (error === signal.reason || (signal.aborted && !(error instanceof SynodError))) return read(0)
-      throw error
+      if (!signal.aborted || (error instanceof SynodError && error !== signal.reason)) throw error
+      // The wait was interrupted, so return the records that are available now.
+      checkConnected(caller.account)
+      return read(0)
     })
   const waits = request.waitMs > 0 && fromOffset < untilOffset
   const result = await (waits ? whileWaiting(caller, need, request, waitThenRead) : read(0))

@@ -27,8 +27,6 @@ export function createPools(options: ServiceOptions) {
 }
 
 /** Requests that make every broker, or the controller, work for them. */
-export type Queues = ReturnType<typeof createQueues>
-
 export function createQueues() {
   const queue = (name: string, what: string, runningMax: number): WorkQueue =>
     new WorkQueue({ name, unit: `places for ${what}`, capacity: 1_000, runningMax })
