@@ -184,8 +184,9 @@ test('partitions that wake together leave in one write', async (t) => {
   const packets: number[] = []
   const stream = (received.socket as unknown as { _socket: Socket })._socket
   stream.on('data', (data: Buffer) => packets.push(data.length))
-  for (let partition = 0; partition < 8; partition++)
-    await log.put(topic, partition, [{ value: Buffer.from('x') }])
+  await log.overtake(async () => {
+    for (let partition = 0; partition < 8; partition++) await log.put(topic, partition, [{ value: 'x' }])
+  })
   await eventually(() => assert.equal(received.frames.length, 8))
   assert.equal(packets.length, 1)
 })
