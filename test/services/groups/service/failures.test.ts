@@ -47,6 +47,17 @@ test('a lost reply neither loses nor repeats a delivery', async (t) => {
   assert.equal((await describe()).open, 2)
 })
 
+test('a call that the coordinator does not confirm is safe to retry', async (t) => {
+  const { cluster, ref, groups, third } = await groupScene(t)
+  watchRequests(cluster).afterReply = (kind) => {
+    if (kind === 'groups.alter') throw new PeerLost('The test lost the reply.')
+  }
+  const change = groups(third).alter(ref, { paused: true }, undefined)
+  const { isSafeToRetry, hint } = await cluster.refused(change, 'outcome-unknown')
+  assert.ok(isSafeToRetry)
+  assert.match(hint!, /safe to repeat/)
+})
+
 test('a pause, a jump of the wall clock and a power cut do not shorten a lease', async (t) => {
   const scene = await groupScene(t, { config: { overrides: { checkpointEntries: 2 } } })
   const { cluster, fetch } = scene
