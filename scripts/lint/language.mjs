@@ -42,7 +42,6 @@ const EVERYTHING = [
   'bench',
   'packaging',
   'examples',
-  'spec',
   'clients',
 ]
 const NOT_OURS = /^(?:node_modules|generated|dist|target|build|\..*)$/
