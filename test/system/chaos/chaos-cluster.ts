@@ -7,6 +7,8 @@ import { brokerProcess } from '../../../src/cli/process/broker-process.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { invariant } from '../../../src/base/invariant.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
+import { TestCertificates } from '../../support/tls/certificates.ts'
+import { closeCluster } from './credentials.ts'
 import { ShimmedDisk } from './disk/disk-shim.ts'
 import type { LinkFault } from './network/link.ts'
 import { Network } from './network/network.ts'
@@ -38,6 +40,8 @@ export interface ChaosClusterOptions {
   readonly brokers: number
   /** The library that injects disk faults. */
   readonly diskShim?: string | undefined
+  /** TLS on both ports, and a key for all clients of this process. */
+  readonly isSecure?: boolean
   /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
 }
@@ -62,10 +66,12 @@ export class ChaosCluster {
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const ports = await freePorts(3 * options.brokers, '127.0.0.1', new Set())
-    const cluster = new ChaosCluster(options, ports)
+    const certificates = options.isSecure === true ? await TestCertificates.create(options.folder) : undefined
+    const cluster = new ChaosCluster(options, ports, certificates)
     try {
       await Promise.all(cluster.ids.map((id) => cluster.launch(id)))
       await Promise.all(cluster.#brokers.map((broker) => readiness(broker)))
+      if (certificates !== undefined) await closeCluster(cluster.urls)
     } catch (error) {
       await cluster.stop()
       throw error
@@ -76,10 +82,15 @@ export class ChaosCluster {
   private constructor(
     { folder, brokers: count, diskShim, flags = {} }: ChaosClusterOptions,
     ports: readonly number[],
+    certificates: TestCertificates | undefined,
   ) {
     const ids = Array.from({ length: count }, (_, index) => index + 1)
     const port = (id: number, which: 0 | 1 | 2): number => ports[(id - 1) * 3 + which]!
-    this.#network = new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1) })))
+    const tls = certificates && {
+      cert: readFileSync(certificates.certFile, 'utf8'),
+      key: readFileSync(certificates.keyFile, 'utf8'),
+    }
+    this.#network = new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1), tls })))
     const seeds = ids.map((id) => `${id}=127.0.0.1:${port(id, 2)}`).join(',')
     this.#brokers = ids.map((id) => {
       const dataFolder = join(folder, `broker-${id}`)
@@ -94,13 +105,14 @@ export class ChaosCluster {
       }
       return {
         id,
-        url: `http://127.0.0.1:${port(id, 0)}`,
+        url: `${tls ? 'https' : 'http'}://127.0.0.1:${port(id, 0)}`,
         args: [
           ...brokerProcess([], {}).execArgv,
           MAIN,
           'serve',
           '--ready-json',
           ...Object.entries(settings).flat(),
+          ...(certificates ? [...certificates.flags('public'), ...certificates.flags('internal')] : []),
         ],
         logFile: join(folder, `broker-${id}.log`),
         disk:

@@ -7,10 +7,11 @@ import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
-const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--keep]
+const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--secure] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
 --groups adds consumer groups, and kills and freezes their workers, members and coordinators.
+--secure uses TLS on both ports, and a key.
 --keep keeps the history, data and logs of a run that is clean, too.`
 
 async function main(): Promise<number> {
@@ -22,6 +23,7 @@ async function main(): Promise<number> {
       'retention-s': { type: 'string', default: '60' },
       only: { type: 'string' },
       groups: { type: 'boolean', default: false },
+      secure: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
     },
@@ -63,6 +65,7 @@ async function main(): Promise<number> {
     quietMs: { min: 2_000, max: 6_000 },
     kinds,
     hasGroups: values.groups,
+    isSecure: values.secure,
     diskShim: 'library' in shim ? shim.library : undefined,
     producerPauseMs: 20,
     retentionMs: retentionS === 0 ? null : Math.ceil(retentionS * 1_000),

@@ -49,6 +49,8 @@ export interface ChaosOptions {
   readonly retentionMs: number | null
   /** Adds consumer groups to the load. */
   readonly hasGroups: boolean
+  /** See `ChaosClusterOptions`. */
+  readonly isSecure?: boolean
   say(sentence: string): void
 }
 

@@ -1,4 +1,3 @@
-import { WebSocket } from 'ws'
 import {
   createSynodClient,
   type GroupRecord,
@@ -7,6 +6,7 @@ import {
 import { showPlace } from '../../../support/history/observed-log.ts'
 import type { Consumer, JobResult } from './consumer.ts'
 import { JOBS } from './plan.ts'
+import { WebSocket } from '../credentials.ts'
 
 const CONCURRENCY = 4
 const CLOSED_PORT = 'ws://127.0.0.1:1'

@@ -1,7 +1,7 @@
-import { WebSocket } from 'ws'
 import type { Assignment, PartitionClaim } from '../../../../src/services/groups/port/groups.ts'
 import type { Job } from './consumer.ts'
 import { LEASE_MS } from './plan.ts'
+import { WebSocket } from '../credentials.ts'
 
 export type MemberFrame =
   | { readonly type: 'subscribed'; readonly member: string }

@@ -1,4 +1,3 @@
-import { WebSocket } from 'ws'
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   createSynodClient,
@@ -9,6 +8,7 @@ import {
 import type { Outcome, ProducedRecord, ProduceOperation } from '../../../support/history/operation.ts'
 import type { Random } from '../../../support/random.ts'
 import { isUnexpected, sendRecord, textOf, valueOf } from './sending.ts'
+import { WebSocket } from '../credentials.ts'
 
 export interface ProducerOptions {
   readonly name: string

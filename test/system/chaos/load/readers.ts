@@ -1,4 +1,3 @@
-import { WebSocket } from 'ws'
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   createSynodClient,
@@ -8,6 +7,7 @@ import {
 import type { Operation, SeenRecord } from '../../../support/history/operation.ts'
 import { firstOffsets } from './first-offsets.ts'
 import { isUnexpected, valueOf } from './sending.ts'
+import { WebSocket } from '../credentials.ts'
 
 export interface ReaderOptions {
   readonly name: string

@@ -1,7 +1,9 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
+import { connect as connectTls, createServer as createTlsServer } from 'node:tls'
 import { HEADER } from '../../../../src/replication/transport/http-messages.ts'
+import type { Gate } from './commands.ts'
 import { Pipe, type Link } from './link.ts'
 
 const PORT_RETRY_MS = 100
@@ -11,11 +13,12 @@ const OPENER = new RegExp(`\\r\\n${HEADER.FROM}: *(\\d+)\\r\\n`, 'i')
 
 /**
  * A proxy for one broker's internal port, at the address that its peers know. The first request header identifies the
- * dialer, so each pair of brokers has its own link in each direction.
+ * dialer, so each pair of brokers has its own link in each direction. To read that header, it ends TLS and begins it again.
  */
 export class BrokerProxy {
   readonly #port: number
   readonly #targetPort: number
+  readonly #tls: Gate['tls']
   readonly #linkFrom: (opener: number) => Link
   readonly #linkTo: (opener: number) => Link
   readonly #sockets = new Set<Socket>()
@@ -24,12 +27,14 @@ export class BrokerProxy {
   constructor(options: {
     readonly port: number
     readonly targetPort: number
+    readonly tls?: Gate['tls']
     /** The links from a dialer to this broker and back. */
     readonly linkFrom: (opener: number) => Link
     readonly linkTo: (opener: number) => Link
   }) {
     this.#port = options.port
     this.#targetPort = options.targetPort
+    this.#tls = options.tls
     this.#linkFrom = options.linkFrom
     this.#linkTo = options.linkTo
   }
@@ -37,7 +42,9 @@ export class BrokerProxy {
   /** Starts accepting connections. Call it when the broker's process starts. */
   async open(): Promise<void> {
     if (this.#server !== undefined) return
-    const server = createServer({ allowHalfOpen: true }, (near) => this.#accept(near))
+    const options = { allowHalfOpen: true, ...this.#tls }
+    const accept = (near: Socket): void => this.#accept(near)
+    const server = this.#tls === undefined ? createServer(options, accept) : createTlsServer(options, accept)
     this.#server = server
     await this.#listen(server)
   }
@@ -87,7 +94,9 @@ export class BrokerProxy {
 
   #join(near: Socket, opener: number): void {
     const forward = new Pipe(this.#linkFrom(opener), near)
-    const far = connect({ port: this.#targetPort, host: '127.0.0.1', allowHalfOpen: true })
+    const target = { port: this.#targetPort, host: '127.0.0.1', allowHalfOpen: true }
+    const far =
+      this.#tls === undefined ? connect(target) : connectTls({ ...target, rejectUnauthorized: false })
     this.#keep(far)
     const backward = new Pipe(this.#linkTo(opener), far)
     forward.connect(far)

@@ -5,6 +5,8 @@ export interface Gate {
   readonly id: number
   readonly port: number
   readonly targetPort: number
+  /** The broker's certificate and key in PEM, if its port has TLS. */
+  readonly tls?: { readonly cert: string; readonly key: string } | undefined
 }
 
 /** A command for the network thread, which replies with the command's number when it is done. */

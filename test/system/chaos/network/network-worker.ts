@@ -12,11 +12,12 @@ class Wires {
 
   constructor(gates: readonly Gate[]) {
     this.#proxies = new Map(
-      gates.map(({ id, port, targetPort }) => [
+      gates.map(({ id, port, targetPort, tls }) => [
         id,
         new BrokerProxy({
           port,
           targetPort,
+          tls,
           linkFrom: (opener) => this.#link(opener, id),
           linkTo: (opener) => this.#link(id, opener),
         }),

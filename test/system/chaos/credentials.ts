@@ -1,0 +1,34 @@
+// Gives every client of this process the same key, so that the load needs no second version for a secure cluster.
+import assert from 'node:assert/strict'
+import { subscribe } from 'node:diagnostics_channel'
+import { WebSocket as BareWebSocket } from 'ws'
+import { eventually } from '../../support/eventually.ts'
+import { call, json } from '../api.ts'
+
+let authorization: string | undefined
+
+/** Sends the key, if there is one. */
+export class WebSocket extends BareWebSocket {
+  constructor(url: string, protocols?: string | string[]) {
+    super(url, protocols, authorization === undefined ? {} : { headers: { authorization } })
+  }
+}
+
+/** Closes the cluster by creating its first key. From then on, `fetch` and `WebSocket` send that key. */
+export async function closeCluster(urls: readonly string[]): Promise<void> {
+  // Node 20 cannot be given another CA after its start. Other tests check certificates.
+  process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0'
+  const { status, body } = await call(
+    urls[0]!,
+    '/v1/keys',
+    json('POST', { name: 'chaos', grants: ['admin'] }),
+  )
+  assert.equal(status, 201, JSON.stringify(body))
+  for (const url of urls)
+    await eventually(async () => assert.equal((await call(url, '/v1/topics')).status, 401))
+  authorization = `Bearer ${String(body['key'])}`
+  subscribe('undici:request:create', (message) => {
+    const { request } = message as { request: { addHeader(name: string, value: string | undefined): void } }
+    request.addHeader('authorization', authorization)
+  })
+}
