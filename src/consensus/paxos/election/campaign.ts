@@ -110,10 +110,10 @@ function leadWithQuorum(core: Core, candidacy: Candidacy): void {
     if (keep < bestPromise.base) return giveUp(core, candidacy)
     adopted = bestPromise.suffix.slice(keep - bestPromise.base)
     const first = adopted[0]
-    invariant(
-      first === undefined || core.log.linksAt(keep, first),
-      'P2c: the best log of a quorum continues the kept part of the local log.',
-    )
+    const isContinued = first === undefined || core.log.linksAt(keep, first)
+    // Since its Prepare, the candidate has learned what a higher ballot chose. So the promises are outdated.
+    if (!isContinued && core.log.commit > candidacy.commit) return giveUp(core, candidacy)
+    invariant(isContinued, 'P2c: the best log of a quorum continues the kept part of the local log.')
   }
   lead(core, candidacy, keep, adopted, best)
 }
