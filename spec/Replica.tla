@@ -181,11 +181,12 @@ SendAccepted(s, ballot, lastSlot) ==
   ELSE Send(s, [kind |-> "Accepted", from |-> s.broker, ballot |-> ballot,
                 lastSlot |-> IF Mutant = "overstated-accepted" THEN Len(s.log) ELSE lastSlot])
 
-\* campaign.ts: adopts the best log and the new ballot in one persist.
+\* campaign.ts: adopts the best log and the new ballot in one persist. If the best log contradicts an entry that the
+\* candidate knows to be chosen, a higher ballot has chosen it since the promises were made, and the candidate gives up.
 OnElected(s, best) ==
   LET keep == IF best.acceptedBallot = s.acceptedBallot THEN Len(s.log) ELSE s.commit
       next == [Replace(s, keep, best.log) EXCEPT !.acceptedBallot = s.promised, !.role = "leader"]
-  IN IF Len(best.log) > keep /\ ~Agree(s.log, best.log, keep) THEN Halt(s)
+  IN IF Len(best.log) > keep /\ ~Agree(s.log, best.log, keep) THEN [s EXCEPT !.role = "follower"]
      ELSE SendAccepted(Persist(next), s.promised, Len(next.log))
 
 -----------------------------------------------------------------------------

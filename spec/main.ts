@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { MUTANTS } from '../test/sim/core/mutants/mutants.ts'
 import { explore, stepsOf } from './explore.ts'
 import { MODELS, type Bounds, type Model } from './models.ts'
-import { FLAWS, PLANTED, SWITCHES } from './mutants.ts'
+import { PLANTED, SWITCHES } from './mutants.ts'
 import { findTlc, NO_TOOLS, type Tlc } from './tlc.ts'
 import {
   isFailedAssertion,
@@ -16,11 +16,10 @@ import {
 } from './traces.ts'
 
 const EVERYTHING = ['models', 'mutants', '1-100', 'planted']
-const COUNTEREXAMPLES = { ...SWITCHES, ...FLAWS }
 const SEEDS = /^(\d+)(?:-(\d+))?$/
 const USAGE = `npm run spec [-- WHAT ...]
   models, or some of: ${MODELS.map(({ name }) => name).join(' ')}
-  mutants, or some of: ${Object.keys(COUNTEREXAMPLES).join(' ')}
+  mutants, or some of: ${Object.keys(SWITCHES).join(' ')}
   SEED or FIRST-LAST   records these seeds of the simulator, and validates their traces
   FILE                 validates the trace that "npm run sim -- SEED --record FILE" wrote
   planted              records the simulator's mutants, whose traces must be rejected; planted:NAME for one
@@ -53,7 +52,7 @@ function checkModel(tlc: Tlc, { name, bounds, landmarks }: Model): void {
 }
 
 function findCounterexample(tlc: Tlc, name: string): void {
-  const { violates, bounds } = COUNTEREXAMPLES[name]!
+  const { violates, bounds } = SWITCHES[name]!
   const mutant = name in SWITCHES ? name : 'none'
   const { output, outputPath } = explore(tlc, name, bounds, { mutant, properties: [violates] })
   const steps = stepsOf(output)
@@ -105,7 +104,7 @@ function checkPlanted(tlc: Tlc, runs: readonly RecordedRun[]): void {
 
 function expand(word: string): string[] {
   if (word === 'models') return MODELS.map(({ name }) => name)
-  if (word === 'mutants') return Object.keys(COUNTEREXAMPLES)
+  if (word === 'mutants') return Object.keys(SWITCHES)
   if (word === 'planted') return PLANTED.map((name) => `planted:${name}`)
   const [, first, last = first] = SEEDS.exec(word) ?? []
   if (first === undefined || Number(last) < Number(first)) return [word]
@@ -115,7 +114,7 @@ function expand(word: string): string[] {
 async function main(words: readonly string[]): Promise<number> {
   const names = new Set(words.flatMap(expand))
   const models = MODELS.filter(({ name }) => names.delete(name))
-  const switches = Object.keys(COUNTEREXAMPLES).filter((name) => names.delete(name))
+  const switches = Object.keys(SWITCHES).filter((name) => names.delete(name))
   const planted = MUTANTS.filter(({ name }) => names.delete(`planted:${name}`))
   const seeds = [...names].filter((name) => /^\d+$/.test(name) && names.delete(name)).map(Number)
   const unknown = [...names].find((name) => !existsSync(name))
@@ -128,7 +127,7 @@ async function main(words: readonly string[]): Promise<number> {
   }
   if (models.length > 0) console.log('\nModels: all invariants must hold in every state')
   for (const model of models) checkModel(tlc, model)
-  if (switches.length > 0) console.log('\nMutants and known flaws: each must have a counterexample')
+  if (switches.length > 0) console.log('\nMutants: each must have a counterexample')
   for (const name of switches) findCounterexample(tlc, name)
   if (seeds.length + names.size > 0)
     console.log('\nTraces of the code: the specification must explain every event')

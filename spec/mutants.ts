@@ -74,26 +74,6 @@ export const SWITCHES: Readonly<Record<string, Counterexample>> = {
   'skips-loss-check': { violates: 'I4', bounds: { ...RIVALS, losingWrites: [2] } },
 }
 
-/** Counterexamples that need no mutant (README.md#a-known-flaw). */
-export const FLAWS: Readonly<Record<string, Counterexample>> = {
-  'outdated-promise': {
-    violates: 'NoAssertionFails',
-    bounds: {
-      voters: [1, 2, 3, 4, 5],
-      ballots: ['1.1.1', '1.2.2', '1.2.3', '1.3.1', '1.3.3'],
-      slotsMax: 2,
-      pulling: [1],
-      opening: [
-        ...['Campaign 1', 'Prepare 2', 'Prepare 3', 'Lead 1', 'Propose 1'],
-        ...['Campaign 2', 'Prepare 4', 'Prepare 5', 'Lead 2', 'Propose 2', 'Propose 2'],
-        ...['Campaign 3', 'Prepare 1', 'Prepare 5', 'Lead 3'],
-        ...['Campaign 1', 'Prepare 2', 'Prepare 4'],
-        ...['Campaign 3', 'Prepare 2', 'Prepare 5', 'Lead 3', 'AcceptSync 2', 'AcceptSync 5', 'Commit 3'],
-      ],
-    },
-  },
-}
-
 /** Switches whose bug a trace of the simulator does not show. README.md#traces gives the reasons. */
 const UNSEEN_IN_TRACES = new Set([
   'overwrites-chosen',

@@ -59,7 +59,8 @@ const WIRE = [
   ...inside('src/replication', 'digest.ts paxos-codec.ts'),
 ]
 const PORTS = [
-  ...inside('src/services', 'log/port access metadata/port groups/port insight/port'),
+  ...ORDER['src/services'].map((name) => `src/services/${name}/port`),
+  'src/services/access',
   'src/consensus/trace',
 ]
 const SERVED = 'src/api/http/docs/served.ts'

@@ -87,6 +87,8 @@ function validation(route: Route): MiddlewareHandler<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   return ({ req, env }, next) => {
+    // Direct endpoints accept it, because shell scripts put keys and reasons into the query as they are.
+    if (env.search.includes('#')) throw ambiguous(env.path)
     const { params, query, headers } = readInput(env.params, env.query, env.incoming.headers)
     req.addValidatedData('param', params)
     req.addValidatedData('query', query)
@@ -129,8 +131,8 @@ function otherMethods(methods: readonly string[]): Handler<Env> {
 
 /** Runs the app for one request. Rejects with the error of any step or handler, which then has sent no problem. */
 export function serve(app: App, exchange: Exchange): Promise<void> {
-  const { incoming, outgoing, path, search } = exchange
-  checkTarget(path, search)
+  const { incoming, outgoing, path } = exchange
+  checkPath(path)
   setCommonHeaders(outgoing, exchange)
   return new Promise((resolve, reject) => {
     // The adapter builds a URL, which the app does not use. It would reject a valid Host that is not in canonical form.
@@ -152,12 +154,15 @@ export function serve(app: App, exchange: Exchange): Promise<void> {
 /** A fragment, a backslash, or a segment `.` or `..`. */
 const AMBIGUOUS = /[#\\]|\/(?:\.|%2e){1,2}(?:\/|$)/i
 
-/** Rejects targets that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
-export function checkTarget(path: string, search: string): void {
-  if (AMBIGUOUS.test(path) || search.includes('#'))
-    throw new SynodError('malformed-request', `The URL of '${path.slice(0, 300)}' is ambiguous.`, {
-      hint: 'Percent-encode special characters: # is %23.',
-    })
+/** Rejects paths that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
+function checkPath(path: string): void {
+  if (AMBIGUOUS.test(path)) throw ambiguous(path)
   // Hono would pass a malformed parameter on as it is.
   decodePath(path)
+}
+
+function ambiguous(path: string): SynodError {
+  return new SynodError('malformed-request', `The URL of '${path.slice(0, 300)}' is ambiguous.`, {
+    hint: 'Percent-encode special characters: # is %23.',
+  })
 }

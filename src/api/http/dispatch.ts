@@ -4,7 +4,7 @@ import { SynodError } from '../../base/errors.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { ConnectionAccount } from '../service/resources/connection-account.ts'
 import type { DirectEndpoint } from './api/endpoint.ts'
-import { checkTarget, createApp, serve, type App } from './app.ts'
+import { createApp, serve, type App } from './app.ts'
 import type { Problem } from './problem.ts'
 import { ENDPOINTS } from './routes/index.ts'
 import type { BodyReader } from './server/body-reader.ts'
@@ -108,10 +108,7 @@ export class Dispatcher {
       const match = method === request.method ? pattern.exec(exchange.path) : null
       if (match === null) continue
       // A produce writes all its headers at once, which is faster.
-      if (endpoint.route.access !== 'produce') {
-        checkTarget(exchange.path, exchange.search)
-        setCommonHeaders(exchange.outgoing, exchange)
-      }
+      if (endpoint.route.access !== 'produce') setCommonHeaders(exchange.outgoing, exchange)
       const waiting = steps.admit(exchange, match.slice(1))
       return waiting?.then(() => steps.read(exchange, endpoint.serve)) ?? steps.read(exchange, endpoint.serve)
     }

@@ -24,7 +24,7 @@ export interface ImportOptions {
 
 interface Counts {
   storedCount: number
-  /** Records that an earlier run stored. */
+  /** Records that an earlier run or attempt stored. */
   knownCount: number
 }
 
@@ -195,7 +195,7 @@ function report(
     output.line(JSON.stringify({ topic, id, storedCount, knownCount }))
     return
   }
-  const known = knownCount === 0 ? '' : `; skipped ${countText(knownCount, 'record')} from an earlier run`
+  const known = knownCount === 0 ? '' : `; skipped ${countText(knownCount, 'record')} that it already had`
   output.line(`Stored ${countText(storedCount, 'record')} in ${topic}${known}.`)
 }
 

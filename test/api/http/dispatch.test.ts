@@ -193,6 +193,8 @@ test('a request target may be absolute, but not ambiguous', async (t) => {
     })
   assert.equal(await statusOf('DELETE', '/v1/topics/orders#old'), 400)
   assert.equal(await statusOf('GET', '/v1/topics?prefix=a#b'), 400)
+  for (const topic of ['orders', '%6frders'])
+    assert.equal(await statusOf('POST', `/v1/topics/${topic}/records?key=a#b`), 201)
   assert.equal(await statusOf('GET', '/v1/topics/%2e%2e'), 400)
   assert.equal(await statusOf('GET', '/v1/topics/orders\\..\\other'), 400)
   assert.equal(await statusOf('GET', '/console/../v1/topics'), 400)

@@ -44,10 +44,12 @@ class Counter implements StateMachine<number> {
   }
 }
 
+/** A class of its own, so that the registry can tell these groups from others. */
 export class CounterGroup extends MachineGroup<Counter, number> {}
 
 export const COUNTER_TOPIC: InternalTopic = {
   name: '_synod.counter',
+  // A new machine takes the unreleased feature level.
   level: 2,
   partitions: 1,
   // The default interval is far longer than a test.
@@ -60,6 +62,7 @@ export interface CounterPort {
   get(): Promise<number>
 }
 
+/** Runs before the stored partitions are replayed. The function that it returns runs once the metadata does. */
 export function counterService({ hosting, router, registry }: Node) {
   hosting.addKind(COUNTER_TOPIC)
   const add = router.calls.define({

@@ -82,7 +82,7 @@ test('export and import preserve records byte for byte, without duplicates', asy
   assert.equal(await synod('topic', 'export', 'from', '--url', url), lines)
 
   assert.equal(await synod('topic', 'import', 'to', first, '--url', url), 'Stored 3,612 records in to.\n')
-  const again = 'Stored 0 records in to; skipped 3,612 records from an earlier run.\n'
+  const again = 'Stored 0 records in to; skipped 3,612 records that it already had.\n'
   assert.equal(await synod('topic', 'import', 'to', first, '--url', url), again)
 
   await synod('topic', 'export', 'to', '-o', second, '--url', url)

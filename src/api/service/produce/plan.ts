@@ -113,9 +113,12 @@ export function allowsGaps({ idempotency }: AppendOptions): boolean {
 export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, index?: number): void {
   const bytesMax = Math.min(caller.options.recordBytesMax, topic.config.recordBytesMax)
   const byteCount = draftBytes(draft)
-  if (byteCount <= bytesMax) return
+  if (byteCount > bytesMax) throw recordTooLarge(byteCount, bytesMax, index)
+}
+
+function recordTooLarge(byteCount: number, bytesMax: number, index: number | undefined): SynodError {
   const pointer = index === undefined ? '' : ` /records/${index}`
-  throw new SynodError('record-too-large', `The record${pointer} has ${byteCount} bytes.`, {
+  return new SynodError('record-too-large', `The record${pointer} has ${byteCount} bytes.`, {
     hint: `A record of this topic has at most ${bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,
     facts: { recordBytesMax: bytesMax },
   })

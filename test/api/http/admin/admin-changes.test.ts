@@ -80,10 +80,10 @@ test('a rebalance is shown, and then started', async (t) => {
     await eventually(() => api.get(`/v1/operations/${body.id}`).expect(fields({ state: 'done' })))
   }
   const { moves } = (await api.get('/v1/cluster/rebalance').expect(200)).body
-  assert.deepEqual(moves.map(({ from, to }: Record<string, string[]>) => `${from} to ${to}`).sort(), [
-    '1 to 2',
-    '1 to 3',
-  ])
+  assert.deepEqual(
+    moves.map(({ from, to }: { from: string[]; to: string[] }) => `${from.join()} to ${to.join()}`).sort(),
+    ['1 to 2', '1 to 3'],
+  )
   assert.equal((await api.get('/v1/operations')).body.items.length, 3)
   await api
     .post('/v1/cluster/rebalance')

@@ -19,7 +19,9 @@ export async function openPorts(t: Scope, brokerCount = 1) {
   const [broker] = await startLocalCluster(t, brokerCount, { leaderBalance: 'off' })
   const { ports } = broker!
   const watchers = new Set<unknown>()
+  const copies = Object.entries(ports).map(([name, port]) => [name, copyOf(port)])
   return {
+    ...(Object.fromEntries(copies) as { -readonly [Name in keyof Ports]: Ports[Name] }),
     log: new WatchedLog(ports),
     topics: Object.assign(copyOf(ports.topics), {
       watchers,
@@ -38,12 +40,6 @@ export async function openPorts(t: Scope, brokerCount = 1) {
       change: (name: string, config: Partial<TopicConfig>, partitions?: number): Promise<Topic> =>
         ports.topics.alter(name, { config, partitions }, undefined, BY_OPERATOR),
     }),
-    cluster: copyOf(ports.cluster),
-    operations: copyOf(ports.operations),
-    groups: copyOf(ports.groups),
-    access: copyOf(ports.access),
-    statistics: copyOf(ports.statistics),
-    audit: copyOf(ports.audit),
   } satisfies Ports
 }
 
