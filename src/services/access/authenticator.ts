@@ -188,7 +188,7 @@ export class Authenticator {
     return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits, whyClosed: WHY_CLOSED[openTo] }
   }
 
-  /** Without an issuer for them, certificates are no credentials. */
+  /** Without an issuer for them, certificates are not credentials. */
   #ofCertificate(caller: PresentedCredentials): Principal | undefined {
     const issuer = this.#options
       .credentials()

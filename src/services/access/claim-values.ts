@@ -13,7 +13,7 @@ export function valuesOf({ claims, matched }: Statement, claim: string): readonl
   return [found].flat().filter((item) => isScalar(item))
 }
 
-/** Follows a JSON pointer (RFC 6901). Inherited members such as `constructor` are no claims. */
+/** Follows a JSON pointer (RFC 6901). Inherited members such as `constructor` are not claims. */
 export function claimAt(claims: Claims, claim: string): unknown {
   let found: unknown = claims
   for (const step of pathOf(claim)) {

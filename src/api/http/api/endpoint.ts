@@ -25,7 +25,7 @@ interface Definition {
   readonly route: Route
   /** The limit on read bytes slows the response down instead of rejecting the request. */
   readonly isStream?: true
-  /** Unknown query parameters are no error, and the handler gets none. */
+  /** Unknown query parameters are not an error, and the handler gets none. */
   readonly ignoresQuery?: true
   readonly body?: BodyKind | undefined
 }
