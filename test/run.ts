@@ -32,7 +32,7 @@ const { values: options, positionals } = parseArgs({
 })
 const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
 const isShortSuite = options.long !== true && prefixes.length === 0
-if (isShortSuite) process.env['SEEDS'] = 'few'
+if (isShortSuite) process.env['SIM_SEEDS'] = 'few'
 // Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
 delete process.env['NODE_EXTRA_CA_CERTS']
 

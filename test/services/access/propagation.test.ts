@@ -3,6 +3,7 @@ import { describe, test, type TestContext } from 'node:test'
 import { ANONYMOUS, type Principal } from '../../../src/services/access/principal.ts'
 import { sleep } from '../../../src/base/time/clock.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
+import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 
 const ADMIN = { name: 'ops', grants: ['admin'], limits: {} }
@@ -12,7 +13,10 @@ async function start(t: TestContext, options?: ClusterOptions) {
   const cluster = await TestCluster.start(t, options)
   const controller = await cluster.until(() => {
     const found = cluster.brokers.find(({ control }) => control.group.isController)
-    assert.ok(found !== undefined && cluster.brokers.every(({ node }) => node.metadata.level === 2))
+    assert.ok(
+      found !== undefined &&
+        cluster.brokers.every(({ node }) => node.metadata.level === SUPPORTED_LEVELS.max),
+    )
     return Number(found.id)
   })
   const { access } = cluster.services(controller)

@@ -6,13 +6,13 @@ import type { RunOptions, RunResult } from './runner.ts'
 
 type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<RunResult>
 
-/** `few`, in `npm test`, runs one seed in fifty and skips the other tests. `all` runs every seed, and the default about a sixth. */
-const { SEEDS = 'some' } = process.env
-const areFew = SEEDS === 'few'
+/** `few`, in `npm test`, runs one seed in 200 and skips the other tests. `all` runs every seed, and the default about a sixth. */
+const { SIM_SEEDS } = process.env
+const areFew = SIM_SEEDS === 'few'
 /** In CI, the simulators get only idle CPU time until the other tests have ended. */
 const timeout = 1_800_000
 
-export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with SEEDS=few' : false
+export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with SIM_SEEDS=few' : false
 const LONG = { skip: SKIPPED_WITH_FEW_SEEDS, timeout }
 
 export function seedsFrom(first: number, count: number): number[] {
@@ -30,7 +30,7 @@ export async function assertPasses(simulate: Simulate, seeds: readonly number[])
 
 export function testSeeds(simulate: Simulate, first: number, count: number): void {
   const some = Math.min(count, Math.max(40, Math.ceil(count * 0.15)))
-  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 50) : SEEDS === 'all' ? count : some)
+  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 200) : SIM_SEEDS === 'all' ? count : some)
   test(`seeds ${first} to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
 }
 

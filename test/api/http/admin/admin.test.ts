@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { fields, openCluster, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
+import { SUPPORTED_LEVELS } from '../../../../src/base/feature-level.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 
 const { Request, Response } = globalThis
@@ -169,7 +170,7 @@ test('the cluster and its brokers are shown', async (t) => {
     version: '0.0.0-test',
     brokerCount: 3,
     aliveCount: 3,
-    featureLevel: 2,
+    featureLevel: SUPPORTED_LEVELS.max,
     fencedBrokers: [],
     controller: String(ports.cluster.controller()),
   })

@@ -141,7 +141,7 @@ test('closes a subscriber whose backlog does not move for two minutes', async (t
   const { server, log, topic } = await startWithTopic(t, { timers })
   for (let index = 0; index < 300; index++) await log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
-  await eventually(() => assert.ok(socket.readableLength > 0))
+  await eventually(() => assert.ok(socket.readableLength > 0 && server.waitingBytes() > 2 ** 20))
   let livedMs = 0
   for (; server.subscribers.count === 1 && livedMs < 200_000; livedMs += 5_000) {
     await timers.advance(5_000)
