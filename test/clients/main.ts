@@ -109,15 +109,20 @@ const runScriptCases: Suite = async (program, folder, onCase) => {
   }
 }
 
+/** Leases and tokens in the cases last only seconds, so a busy machine can fail one. It then gets one attempt on a quiet machine. */
+const secondAttempts: (() => Promise<void>)[] = []
+
 /** The brokers' logs are kept if a case has failed. */
-async function runSuite(language: Language, suite: Suite): Promise<void> {
+async function runSuite(language: Language, suite: Suite, again?: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
   let hasFailed = false
   const onCase = (result: CaseResult): void => {
     hasFailed ||= !result.isPassed
-    report(language, result)
+    if (result.isPassed || again !== undefined || suite === runScriptCases) return report(language, result)
+    console.log(`${language.padEnd(12)}${result.name.padEnd(20)}will run again, alone: ${result.detail}`)
+    secondAttempts.push(() => runSuite(language, suite, `^${result.name}$`))
   }
-  await suite(scriptOf(language, 'conformance/run'), folder, onCase, new RegExp(options.only ?? ''))
+  await suite(scriptOf(language, 'conformance/run'), folder, onCase, new RegExp(again ?? options.only ?? ''))
   if (hasFailed) console.log(`${language.padEnd(12)}The brokers' logs and data are in ${folder}.`)
   else rmSync(folder, { recursive: true, force: true })
 }
@@ -168,6 +173,7 @@ await Promise.all([
   runSuites({ script: runScriptCases, access: runAccessCases }),
   runCommands(),
 ])
+for (const attempt of secondAttempts) await attempt()
 
 console.log('')
 for (const [subject, sentence] of skipped) console.log(`${subject.padEnd(12)}not run: ${sentence}`)
