@@ -9,6 +9,7 @@ import { auditSuccess, checkRecordable, isChange } from '../service/audit.ts'
 import { strangersTurn } from '../service/gate.ts'
 import { ALREADY_SENT, type Endpoint, type Route } from './api/endpoint.ts'
 import { inputReader, paramNamesOf, validateBody } from './api/validation.ts'
+import { CONSOLE_PATH } from './routes/console.ts'
 import type { BodyReader } from './server/body-reader.ts'
 import type { Exchange } from './server/context.ts'
 import { sendOptions } from './server/cors.ts'
@@ -157,8 +158,8 @@ const AMBIGUOUS = /[#\\]|\/(?:\.|%2e){1,2}(?:\/|$)/i
 /** Rejects paths that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
 function checkPath(path: string): void {
   if (AMBIGUOUS.test(path)) throw ambiguous(path)
-  // Hono would pass a malformed parameter on as it is.
-  decodePath(path)
+  // Hono would pass a malformed parameter on as it is. The console has none, and explains a malformed link itself.
+  if (!path.startsWith(CONSOLE_PATH)) decodePath(path)
 }
 
 function ambiguous(path: string): SynodError {

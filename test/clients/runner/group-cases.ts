@@ -44,7 +44,7 @@ const CASES: readonly Entry[] = [
   ['group-ended', members.ended],
   ['group-deleted', members.deleted],
 ]
-const AT_ONCE = 7
+const AT_ONCE = 5
 
 /** Runs those group cases of clients/CONFORMANCE.md whose names match, against brokers of their own. */
 export async function runGroupCases(

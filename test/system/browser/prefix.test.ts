@@ -13,8 +13,9 @@ const linksOutside = (page: Page, base: string) =>
   )
 
 test('no source of the console names a path from the root of the host', () => {
-  const sources = readdirSync('console', { recursive: true, encoding: 'utf8' }).filter((file) =>
-    /\.tsx?$/.test(file),
+  // The broker makes the links of the rendered pages relative when it serves them.
+  const sources = readdirSync('console', { recursive: true, encoding: 'utf8' }).filter(
+    (file) => /\.tsx?$/.test(file) && !file.startsWith('docs/render/'),
   )
   const fromRoot =
     /(?:href=\{?|href: |fetch\(|go\()["'`]\/|baseUrl: location\.origin|Request\(location\.origin/
