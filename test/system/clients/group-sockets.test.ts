@@ -70,7 +70,8 @@ describe('group subscriptions over time', { concurrency: true }, () => {
   test('a killed coordinator and a broker that shuts down repeat no work', async (t) => {
     const cluster = await startDev(t)
     const { url } = cluster.broker('1')
-    const create = (mode: 'ordered' | 'queue', at: string) => GroupScene.create(at, { mode, records: 2, config: {} }, t)
+    const create = (mode: 'ordered' | 'queue', at: string) =>
+      GroupScene.create(at, { mode, records: 2, config: {} }, t)
     const ordered = await create('ordered', url)
     const { coordinator } = await ordered.status()
     let queue = await create('queue', url)
@@ -83,35 +84,42 @@ describe('group subscriptions over time', { concurrency: true }, () => {
     const standby = await ordered.join()
 
     cluster.kill(coordinator)
-    const acks = [member.ack({ positions: [{ partition: 0, nextOffset: 2 }] }), worker.ack({ done: ['0@0', '0@1'] })]
+    const acks = [
+      member.ack({ positions: [{ partition: 0, nextOffset: 2 }] }),
+      worker.ack({ done: ['0@0', '0@1'] }),
+    ]
     assert.deepEqual(pluck(await Promise.all(acks), 'lost'), [[], []])
     await within(PATIENCE_MS, async () => {
       assert.equal((await call(cluster.broker(coordinator).url, '/readyz')).status, 200)
     })
     await Promise.all([ordered.produce(2), queue.produce(2)])
-    for (const client of [member, worker]) assert.deepEqual(pluck(await client.received(4), 'offset'), upTo(4))
+    for (const client of [member, worker])
+      assert.deepEqual(pluck(await client.received(4), 'offset'), upTo(4))
 
     const automatic = await create('queue', staying.url)
     const simple = await (await automatic.joinSimple('', { autoPong: false }, leaving.url)).received(2)
-const late = await create('queue', staying.url)
-const paused = await (await late.joinSimple('', {}, leaving.url)).received(2)
-await late.until(({ lag }) => lag, 0)
-paused.socket.pause()
-await late.produce(2)
-await late.until(({ open }) => open, 2)
-member.socket.on('message', () => {
- if (member.frames.at(-1)?.type !== 'goaway') return
- member.send({ type: 'ack', sid: 'a', positions: [{ partition: 0, nextOffset: 3 }] })
- member.socket.close(1000)
- // These pongs arrive after the broker has sent its close frame.
- paused.socket.resume()
-})
-cluster.signal(leaving.id, 'SIGTERM')
-await worker.next('goaway')
-await queue.produce(1)
-await late.until(({ lag }) => lag, 0)
+    const late = await create('queue', staying.url)
+    const paused = await (await late.joinSimple('', {}, leaving.url)).received(2)
+    await late.until(({ lag }) => lag, 0)
+    paused.socket.pause()
+    await late.produce(2)
+    await late.until(({ open }) => open, 2)
+    member.socket.on('message', () => {
+      if (member.frames.at(-1)?.type !== 'goaway') return
+      member.send({ type: 'ack', sid: 'a', positions: [{ partition: 0, nextOffset: 3 }] })
+      member.socket.close(1000)
+      // These pongs arrive after the broker has sent its close frame.
+      paused.socket.resume()
+    })
+    cluster.signal(leaving.id, 'SIGTERM')
+    await worker.next('goaway')
+    await queue.produce(1)
+    await late.until(({ lag }) => lag, 0)
     assert.deepEqual([await worker.closed, await simple.closed], [1001, 1012])
-    assert.deepEqual([member.of('revoked'), member.of('error'), worker.of('error'), worker.records.length], [[], [], [], 4])
+    assert.deepEqual(
+      [member.of('revoked'), member.of('error'), worker.of('error'), worker.records.length],
+      [[], [], [], 4],
+    )
 
     await ordered.untilPositions([3])
     const rejoined = await ordered.join({ member: (await member.next('subscribed')).member })
@@ -119,7 +127,10 @@ await late.until(({ lag }) => lag, 0)
     const { delivery } = worker.records[2]!
     assert.deepEqual((await reconnected.ack({ delivery, done: ['0@2'], extend: true })).lost, [])
     const records = [...(await rejoined.received(1)), ...(await reconnected.received(1))]
-    assert.deepEqual(records.map(({ id, attempt }) => `${id} ${attempt}`), ['0@3 1', '0@4 1'])
+    assert.deepEqual(
+      records.map(({ id, attempt }) => `${id} ${attempt}`),
+      ['0@3 1', '0@4 1'],
+    )
     assert.deepEqual(pluck((await (await automatic.joinSimple()).received(2)).records, 'attempt'), [1, 1])
     assert.deepEqual(standby.of('assigned'), [])
   })

@@ -19,11 +19,19 @@ test('a second attempt with another output gets duplicate receipts for all parti
     for await (const from of client.consume('in', { group: mode, mode })) {
       const records = [2, 1].map((partition) => ({ partition, value: from.attempt }))
       receipts.push(...(await client.produce(mode, records, { from })))
-      receipts.push(await client.produceBytes(`${mode}-raw`, Uint8Array.of(from.attempt), { from, partition: 0 }))
+      receipts.push(
+        await client.produceBytes(`${mode}-raw`, Uint8Array.of(from.attempt), { from, partition: 0 }),
+      )
       if (from.attempt === 2) break
       from.fail({ delayMs: 0 })
     }
-    assert.deepEqual(receipts.map(({ partition, duplicate }) => `${partition} ${duplicate}`), ['2 false', '1 false', '0 false', '2 true', '1 true', '0 true'])
-    assert.deepEqual((await client.readPage(mode)).records.map(({ value }) => value), [1, 1])
+    assert.deepEqual(
+      receipts.map(({ partition, duplicate }) => `${partition} ${duplicate}`),
+      ['2 false', '1 false', '0 false', '2 true', '1 true', '0 true'],
+    )
+    assert.deepEqual(
+      (await client.readPage(mode)).records.map(({ value }) => value),
+      [1, 1],
+    )
   }
 })

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
-import {busiestLeader, createTopic} from '../api.ts'
+import { busiestLeader, createTopic } from '../api.ts'
 import { assertAcknowledged } from '../assert-stored.ts'
 import { Ingester } from '../ingester.ts'
 import { readAll, type StoredValue } from '../read-all.ts'
@@ -25,10 +25,9 @@ test('Every receipt of an ingest is of a record stored once, though the leader i
   const ingesters = [...numbered, ...plain]
   t.after(() => ingesters.forEach((ingester) => ingester.stop()))
   const beyond = (count: number, whom: readonly Ingester[]) =>
-    within(60_000,       () => {
-        for (const { receiptCount } of whom) assert.ok(receiptCount > count, `${receiptCount} of ${count}`)
-      },
-)
+    within(60_000, () => {
+      for (const { receiptCount } of whom) assert.ok(receiptCount > count, `${receiptCount} of ${count}`)
+    })
   await beyond(500, ingesters)
   const before = numbered.map(({ receiptCount }) => receiptCount)
   cluster.kill(await busiestLeader(all[0]!.url, 'orders'))
@@ -42,8 +41,9 @@ test('Every receipt of an ingest is of a record stored once, though the leader i
     'One was connected to the broker that died.',
   )
   // A broker that has just restarted may still lag.
-  await within(30_000,     async () => assertStoredOnce(await readAll(urls()[0]!, 'orders', PARTITIONS), numbered, ingesters),
-)
+  await within(30_000, async () =>
+    assertStoredOnce(await readAll(urls()[0]!, 'orders', PARTITIONS), numbered, ingesters),
+  )
 })
 
 function assertStoredOnce(
@@ -51,7 +51,7 @@ function assertStoredOnce(
   numbered: readonly Ingester[],
   ingesters: readonly Ingester[],
 ): void {
-assertAcknowledged(stored, pluck(ingesters, 'acknowledged').flat(), 'topic')
+  assertAcknowledged(stored, pluck(ingesters, 'acknowledged').flat(), 'topic')
   numbered.forEach(({ receiptCount }, index) => {
     const own = stored.filter(({ value }) => value.startsWith(`numbered-${index}-`)).map(({ value }) => value)
     const expected = Array.from({ length: receiptCount }, (_, count) => `numbered-${index}-${count}`)

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { onLines, type IngestLine } from '../../api/http/support/open-ingest.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import {busiestLeader, createTopic} from '../api.ts'
+import { busiestLeader, createTopic } from '../api.ts'
 import { readAll } from '../read-all.ts'
 
 const PARTITIONS = 3
@@ -12,7 +12,6 @@ const LINES = 400
 const REPETITIONS = 20
 /** Repetitions in which the busiest leader is killed, too; it is back some seconds later. */
 const KILLS: ReadonlySet<number> = new Set([4, 14])
-
 
 interface Sent {
   readonly receipts: readonly IngestLine[]
@@ -46,7 +45,7 @@ function ingest(
     sent.on('response', (response: IncomingMessage) => {
       response.on('error', () => undefined)
       onLines(response, (lines) => {
-for (const line of lines) {
+        for (const line of lines) {
           if (line.end === true || line.problem !== undefined) last = line
           else receipts.push(line)
         }
@@ -62,7 +61,7 @@ for (const line of lines) {
   })
 }
 
-test("A keyed ingest stores each line once across broken connections and failovers", async (t) => {
+test('A keyed ingest stores each line once across broken connections and failovers', async (t) => {
   const cluster = await startDev(t)
   const urls = () => cluster.brokers().map(({ url }) => url)
   const nth = (turn: number): string => urls()[turn % urls().length]!
@@ -83,24 +82,22 @@ test("A keyed ingest stores each line once across broken connections and failove
     const victim = KILLS.has(repetition) ? await busiestLeader(urls()[0]!, 'orders') : undefined
     const onCut = (): void => void (victim !== undefined && cluster.kill(victim))
     note(await ingest(nth(repetition), { key, body, cutAfter, onCut }))
-    await within(30_000,       async () => {
-        const sent = await ingest(nth(repetition + 1), { key, body })
-        note(sent)
-        const { problem } = sent.last ?? {}
-        if (problem !== undefined && !problem.retryable) t.diagnostic(JSON.stringify(problem))
-        assert.equal(sent.last?.end, true)
-        assert.equal(sent.receipts.length, LINES)
-      },
-)
+    await within(30_000, async () => {
+      const sent = await ingest(nth(repetition + 1), { key, body })
+      note(sent)
+      const { problem } = sent.last ?? {}
+      if (problem !== undefined && !problem.retryable) t.diagnostic(JSON.stringify(problem))
+      assert.equal(sent.last?.end, true)
+      assert.equal(sent.receipts.length, LINES)
+    })
     // Repeat on the third broker, where every line is now a duplicate.
     note(await ingest(nth(repetition + 2), { key, body }))
   }
   assert.equal(placeOf.size, LINES * REPETITIONS)
-  await within(30_000,     async () => {
-      const stored = await readAll(urls()[0]!, 'orders', PARTITIONS)
-      assert.equal(stored.length, LINES * REPETITIONS)
-      for (const { value, partition, offset } of stored)
-        assert.equal(placeOf.get(value), `${partition}@${offset}`, value)
-    },
-)
+  await within(30_000, async () => {
+    const stored = await readAll(urls()[0]!, 'orders', PARTITIONS)
+    assert.equal(stored.length, LINES * REPETITIONS)
+    for (const { value, partition, offset } of stored)
+      assert.equal(placeOf.get(value), `${partition}@${offset}`, value)
+  })
 })

@@ -33,11 +33,7 @@ test('Consistent reads see the latest write on every broker, and cursors work on
         [`${from}&consistency=linearizable`, {}],
       ] as const) {
         const page = (await call(url, path, init)).body as unknown as Page
-        assert.deepEqual(
-          pluck(page.records, 'text'),
-          [`${round}`],
-          path,
-        )
+        assert.deepEqual(pluck(page.records, 'text'), [`${round}`], path)
       }
     }
   }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import {eventually, within} from '../../support/eventually.ts'
-import {busiestLeader, createTopic, topicOf} from '../api.ts'
+import { eventually, within } from '../../support/eventually.ts'
+import { busiestLeader, createTopic, topicOf } from '../api.ts'
 import { assertAcknowledged } from '../assert-stored.ts'
-import {acknowledgedBeyond, startProducers, type Acknowledged} from '../producers.ts'
+import { acknowledgedBeyond, startProducers, type Acknowledged } from '../producers.ts'
 import { restartGently } from '../rolling.ts'
 import { SessionProducer } from '../session-producer.ts'
 import { SessionReader } from '../session-reader.ts'
@@ -46,12 +46,11 @@ test('A reader goes on at another broker with its cursor when its own is killed,
   const { pid } = cluster.broker(killed)
   cluster.kill(killed)
   await eventually(() => assert.deepEqual(ofKilled.closeCodes, [1006]))
-  await within(30_000,     async () => {
-      assert.notEqual(cluster.broker(killed).pid, pid, 'the killed broker is back')
-      const { partitions } = await topicOf(cluster.broker(stopped).url, TOPIC)
-      for (const { inSync } of partitions) assert.equal(inSync?.length, 3)
-    },
-)
+  await within(30_000, async () => {
+    assert.notEqual(cluster.broker(killed).pid, pid, 'the killed broker is back')
+    const { partitions } = await topicOf(cluster.broker(stopped).url, TOPIC)
+    for (const { inSync } of partitions) assert.equal(inSync?.length, 3)
+  })
   const before = ofStopped.goawayCount
   await restartGently(cluster, stopped, TOPIC)
   assert.equal(before, 0)
@@ -64,10 +63,9 @@ test('A reader goes on at another broker with its cursor when its own is killed,
 
 async function startTopic(t: TestContext): Promise<DevCluster> {
   const cluster = await startDev(t)
-await createTopic(cluster.brokers()[0]!.url, TOPIC, { partitions: PARTITIONS })
+  await createTopic(cluster.brokers()[0]!.url, TOPIC, { partitions: PARTITIONS })
   return cluster
 }
-
 
 /** Reads at that broker, and at the next ones when it is gone. */
 function readFrom(
@@ -89,6 +87,6 @@ function readFrom(
 /** Asserts that the reader got each acknowledged value once, in order, at its receipt's offset, and no other frames. */
 async function assertRead(reader: SessionReader, acknowledged: readonly Acknowledged[]): Promise<void> {
   await within(20_000, () => assert.equal(reader.places.length, acknowledged.length))
-assertAcknowledged(reader.places, acknowledged, 'reader')
+  assertAcknowledged(reader.places, acknowledged, 'reader')
   assert.deepEqual(reader.surprises, [])
 }

@@ -5,7 +5,9 @@ import type { Language } from '../../../console/snippets/languages.ts'
 import type { Reader } from '../../docs/reader.ts'
 
 /** The ordinary tests need only Node and curl. test/clients/main.ts names the languages that it has prepared. */
-export const TESTED_LANGUAGES = (process.env['CLIENT_LANGUAGES'] ?? 'curl,typescript').split(',') as Language[]
+export const TESTED_LANGUAGES = (process.env['CLIENT_LANGUAGES'] ?? 'curl,typescript').split(
+  ',',
+) as Language[]
 
 /** What each program must print, in the order in which they run. `…` stands for any text. */
 const OUTPUTS: Readonly<Record<ExampleName, string>> = {

@@ -19,9 +19,21 @@ import { commandFor, TESTED_LANGUAGES } from './examples.ts'
 const KEY = 'the-key'
 const AWKWARD = `it's "$HOME" \`id\` \\ \\u0022 ! % {a} é😀`
 const RECORDS: readonly Pick<Call, 'query' | 'headers' | 'body'>[] = [
-  { query: { key: 'ORD' }, headers: { 'Content-Type': 'application/json' }, body: '{\n  "delay": 1.50, "to": "<SFO>"\n}' },
-  { query: { key: `${AWKWARD}+&=#` }, headers: { 'Record-Header-Note': AWKWARD, 'Record-Header-Empty': '' }, body: AWKWARD },
-  { headers: { 'Content-Type': 'text/csv', 'Idempotency-Key': 'once' }, query: { acks: 'all' }, body: '@file\r\n\t\0\ufeff\u2028\n' },
+  {
+    query: { key: 'ORD' },
+    headers: { 'Content-Type': 'application/json' },
+    body: '{\n  "delay": 1.50, "to": "<SFO>"\n}',
+  },
+  {
+    query: { key: `${AWKWARD}+&=#` },
+    headers: { 'Record-Header-Note': AWKWARD, 'Record-Header-Empty': '' },
+    body: AWKWARD,
+  },
+  {
+    headers: { 'Content-Type': 'text/csv', 'Idempotency-Key': 'once' },
+    query: { acks: 'all' },
+    body: '@file\r\n\t\0\ufeff\u2028\n',
+  },
   { body: '@file' },
   { body: '' },
   { body: '[1, 2]' },
@@ -35,7 +47,10 @@ const RECORDS: readonly Pick<Call, 'query' | 'headers' | 'body'>[] = [
 
 async function run(language: Language, snippet: string, cwd: string): Promise<void> {
   writeFileSync(join(cwd, 'source'), `${snippet}\n`)
-  await promisify(execFile)('sh', commandFor(language, 'source'), { cwd, env: { ...process.env, SYNOD_KEY: KEY } })
+  await promisify(execFile)('sh', commandFor(language, 'source'), {
+    cwd,
+    env: { ...process.env, SYNOD_KEY: KEY },
+  })
 }
 
 /** A stub that rejects every request, because many would harm a cluster. */
@@ -44,9 +59,23 @@ async function startRecorder(t: Parameters<typeof startHttpServer>[0]) {
   const { url } = await startHttpServer(t, (request, response) => {
     const { method, headers } = request
     void text(request).then((body) => {
-      received.push({ method, url: url + request.url, key: headers.authorization, type: headers['content-type'], body })
+      received.push({
+        method,
+        url: url + request.url,
+        key: headers.authorization,
+        type: headers['content-type'],
+        body,
+      })
       response.writeHead(403, { 'content-type': 'application/problem+json' })
-      response.end(JSON.stringify({ status: 403, code: 'forbidden', title: 'Stub', retryable: false, sideEffects: 'none' }))
+      response.end(
+        JSON.stringify({
+          status: 403,
+          code: 'forbidden',
+          title: 'Stub',
+          retryable: false,
+          sideEffects: 'none',
+        }),
+      )
     })
   })
   return { url, received }
@@ -61,8 +90,17 @@ async function storedBy({ baseUrl, params, headers }: Call): Promise<object> {
   const page = (await (await fetch(`${path}/records?from=earliest`)).json()) as { records: object[] }
   const bytes = await (await fetch(`${path}/partitions/0/records/0`)).arrayBuffer()
   // Without a content type the clients name the one that the broker would assume.
-  const ignored = { topic: '', timestamp: '', slot: 0, ballot: '', ...(headers?.['Content-Type'] ? {} : { contentType: '' }) }
-  return { records: page.records.map((each) => ({ ...each, ...ignored })), bytes: base64Of(new Uint8Array(bytes)) }
+  const ignored = {
+    topic: '',
+    timestamp: '',
+    slot: 0,
+    ballot: '',
+    ...(headers?.['Content-Type'] ? {} : { contentType: '' }),
+  }
+  return {
+    records: page.records.map((each) => ({ ...each, ...ignored })),
+    bytes: base64Of(new Uint8Array(bytes)),
+  }
 }
 
 test('a snippet stores the same record as a request with exactly these bytes', async (t) => {
@@ -70,8 +108,15 @@ test('a snippet stores the same record as a request with exactly these bytes', a
   const wanted = await Promise.all(
     RECORDS.map(async (record, index) => {
       const call = produceCall(url, `wanted-${index}`, record)
-      const headers = given(record.headers).map(([name, value]) => [name, Buffer.from(value).toString('latin1')])
-      const response = await fetch(urlOf(call), { method: 'POST', headers, body: Buffer.from(record.body ?? '') })
+      const headers = given(record.headers).map(([name, value]) => [
+        name,
+        Buffer.from(value).toString('latin1'),
+      ])
+      const response = await fetch(urlOf(call), {
+        method: 'POST',
+        headers,
+        body: Buffer.from(record.body ?? ''),
+      })
       assert.equal(response.status, 201)
       return storedBy(call)
     }),
@@ -102,7 +147,13 @@ test('the curl command of each operation sends its example', async (t) => {
     const call = { ...exampleCall(operation, url), needsKey: true }
     await run('curl', curlOf(call), folder)
     assert.deepEqual(received.splice(0), [
-      { method: call.method, url: urlOf(call), key: `Bearer ${KEY}`, type: call.headers?.['Content-Type'], body: call.body ?? '' },
+      {
+        method: call.method,
+        url: urlOf(call),
+        key: `Bearer ${KEY}`,
+        type: call.headers?.['Content-Type'],
+        body: call.body ?? '',
+      },
     ])
   }
 })

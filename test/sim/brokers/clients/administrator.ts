@@ -50,7 +50,9 @@ export class Administrator {
         ...(this.#clients.mayBeTrimmed(name) ? { retentionMs: swarm.retentionMs } : {}),
       },
     }
-    const answer = await this.#ask(broker, `create ${name}`, (topics) => topics.create(name, spec, BY_OPERATOR))
+    const answer = await this.#ask(broker, `create ${name}`, (topics) =>
+      topics.create(name, spec, BY_OPERATOR),
+    )
     if ('value' in answer)
       topicOracle.created(answer.value.topic, answer.value.created, { startMs, endMs: queue.nowMs })
     else if (answer.rejection.code === 'topic-not-found') {
@@ -78,7 +80,9 @@ export class Administrator {
     const by = { broker: broker.id, incarnation: broker.incarnation }
     // Concurrent lookups may already miss the topic.
     const settle = topicOracle.beginsToDelete(name, startMs)
-    const answer = await this.#ask(broker, `delete ${name}`, (topics) => topics.delete(name, undefined, BY_OPERATOR))
+    const answer = await this.#ask(broker, `delete ${name}`, (topics) =>
+      topics.delete(name, undefined, BY_OPERATOR),
+    )
     if ('value' in answer) settle({ endMs: context.queue.nowMs, by })
     else if (answer.rejection.isDefinite) settle(undefined)
   }
@@ -107,12 +111,7 @@ export class Administrator {
   ): Promise<{ readonly value: Value } | { readonly rejection: Rejection }> {
     const { trace } = this.#clients.context
     const note = (how: string): void =>
-      trace.note(
-        TRACED.CLIENT,
-        broker.id,
-        how.length,
-        () => `${what} at broker ${broker.id}: ${how}`,
-      )
+      trace.note(TRACED.CLIENT, broker.id, how.length, () => `${what} at broker ${broker.id}: ${how}`)
     try {
       const value = await broker.ask(({ topics }) => call(topics))
       note('done')

@@ -54,7 +54,8 @@ export class Clients {
         new Producer(`p${number}`, identity, this, random.fork(`producer ${number}`)).run(),
       )
     }
-    if (swarm.consumerCount > 0) this.#go('ends', new Consumer('ends', this, random.fork('ends')).askForEnds(PERMANENT_NAMES[0]!))
+    if (swarm.consumerCount > 0)
+      this.#go('ends', new Consumer('ends', this, random.fork('ends')).askForEnds(PERMANENT_NAMES[0]!))
     for (let number = 0; number < swarm.consumerCount; number++)
       this.#go(`c${number}`, new Consumer(`c${number}`, this, random.fork(`consumer ${number}`)).run())
     for (let number = 0; number < swarm.administratorCount; number++)
@@ -103,7 +104,8 @@ export class Clients {
     try {
       const topic = await broker.ask(({ topics }) => topics.find(name, { linearizable }))
       this.topicOracle.found(name, topic, { startMs, endMs: queue.nowMs }, by)
-      if (topic !== undefined && this.context.swarm.tagsCreates) this.topicOracle.createdBy(topic.config.maxLagMs, topic.id)
+      if (topic !== undefined && this.context.swarm.tagsCreates)
+        this.topicOracle.createdBy(topic.config.maxLagMs, topic.id)
       return topic
     } catch (error) {
       rejectionOf(error)

@@ -90,7 +90,8 @@ export class Operator {
     const kind = random.integer(10)
     if (kind < 4) await this.#move(at)
     else if (kind < 6 && this.#clients.context.queue.nowMs < this.#keepsUntilMs) return
-    else if (kind === 4) await this.#ask(at, `drain ${broker}`, ({ operations }) => operations.drain(broker, BY_OPERATOR))
+    else if (kind === 4)
+      await this.#ask(at, `drain ${broker}`, ({ operations }) => operations.drain(broker, BY_OPERATOR))
     else if (kind === 5) await this.#remove(at, broker)
     else if (kind < 8)
       await this.#ask(at, `activate ${broker}`, ({ operations }) => activate(operations, broker))

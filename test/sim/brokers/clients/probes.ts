@@ -61,16 +61,29 @@ export class Probes {
     if (swarm.absence === 'links' && replicas.length === 1)
       return reachesMajority(this.#context, replicas[0]!, [...brokers.keys()])
     const present = replicas.filter((id) => !this.#context.absent.has(id))
-    return present.length >= majority(replicas.length) && present.some((id) => reachesMajority(this.#context, id, replicas))
+    return (
+      present.length >= majority(replicas.length) &&
+      present.some((id) => reachesMajority(this.#context, id, replicas))
+    )
   }
 
-  async #probe(topic: Topic, { partition, group }: PartitionPlacement, entry?: SimulatedBroker): Promise<void> {
+  async #probe(
+    topic: Topic,
+    { partition, group }: PartitionPlacement,
+    entry?: SimulatedBroker,
+  ): Promise<void> {
     const suffix = entry === undefined ? '' : `@${entry.id}`
     const name = `${topic.name}/${partition}${suffix}`
     this.#open!.add(name)
-    const producer = new Producer(`${this.#name}-${group}${suffix}`, 'key', this.#clients, this.#random.fork(name))
+    const producer = new Producer(
+      `${this.#name}-${group}${suffix}`,
+      'key',
+      this.#clients,
+      this.#random.fork(name),
+    )
     await producer.produce(topic, partition, entry)
-    if (entry !== undefined && !this.#clients.mayBeTrimmed(topic.name)) await this.#follow(topic, partition, entry)
+    if (entry !== undefined && !this.#clients.mayBeTrimmed(topic.name))
+      await this.#follow(topic, partition, entry)
     this.#open!.delete(name)
   }
 

@@ -11,8 +11,6 @@ import { rejectionOf, type Rejection } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 import type { Clients } from './clients.ts'
 
-
-
 type Identity = 'key' | 'sequence' | 'none'
 
 /** Errors that a retry cannot fix. */
@@ -163,7 +161,10 @@ export class Producer {
       topic,
       partition,
       values,
-      records: values.map((value) => ({ ...textRecord(value + padding), key: swarm.keyCount > 0 ? `k${random.integer(swarm.keyCount)}` : undefined })),
+      records: values.map((value) => ({
+        ...textRecord(value + padding),
+        key: swarm.keyCount > 0 ? `k${random.integer(swarm.keyCount)}` : undefined,
+      })),
       idempotency: this.#idempotency(values[0] as string),
       acks: random.chance(swarm.allAcksRate) ? 'all' : 'majority',
       tryCountMax: this.#identity === 'none' ? PLAIN_TRIES_MAX : Infinity,

@@ -66,8 +66,14 @@ export class Caller {
   }
 
   note(what: string, detail?: unknown): void {
-    const brief = (key: string, value: unknown) => (key === 'batch' ? undefined : key === 'record' ? (value as { offset: number }).offset : value)
-    this.stage.context.trace.note(TRACED.CLIENT, 0, what.length, () => `${this.name}: ${what} ${JSON.stringify(detail, brief) ?? ''}`)
+    const brief = (key: string, value: unknown) =>
+      key === 'batch' ? undefined : key === 'record' ? (value as { offset: number }).offset : value
+    this.stage.context.trace.note(
+      TRACED.CLIENT,
+      0,
+      what.length,
+      () => `${this.name}: ${what} ${JSON.stringify(detail, brief) ?? ''}`,
+    )
   }
 
   /** Lets work continue in the background. It must have ended by the end of the run. */
@@ -75,19 +81,28 @@ export class Caller {
     const { running, context } = this.stage
     const task = { name: `${this.name} (${what})` }
     running.add(task)
-    work.then(() => running.delete(task), (error: unknown) => context.failed(error))
+    work.then(
+      () => running.delete(task),
+      (error: unknown) => context.failed(error),
+    )
   }
 
   /** Sends one request, by default to a random broker. */
-  call<Value>(what: string, request: (ports: Ports) => Promise<Value>, options: CallOptions = {}): Promise<Response<Value>> {
+  call<Value>(
+    what: string,
+    request: (ports: Ports) => Promise<Value>,
+    options: CallOptions = {},
+  ): Promise<Response<Value>> {
     const { broker = this.stage.clients.anyBroker(this.random), expected = [], signal } = options
     return new Promise((resolve) => {
       const giveUp = (): void => resolve({ code: 'lost', isDefinite: false })
       signal?.addEventListener('abort', giveUp)
-      const responding = broker.ask(async (ports) => request(ports)).then(
-        (value) => ({ value }),
-        (error: unknown) => this.#rejection(what, error, expected),
-      )
+      const responding = broker
+        .ask(async (ports) => request(ports))
+        .then(
+          (value) => ({ value }),
+          (error: unknown) => this.#rejection(what, error, expected),
+        )
       const receive = (response: Response<Value>): void => {
         signal?.removeEventListener('abort', giveUp)
         this.note(`${what} at broker ${broker.id}:`, 'value' in response ? response.value : response.code)
@@ -98,7 +113,11 @@ export class Caller {
   }
 
   /** Repeats a request until it succeeds. */
-  async insist<Value>(what: string, request: (ports: Ports) => Promise<Value | undefined>, options?: CallOptions): Promise<Value> {
+  async insist<Value>(
+    what: string,
+    request: (ports: Ports) => Promise<Value | undefined>,
+    options?: CallOptions,
+  ): Promise<Value> {
     for (;;) {
       const response = await this.call(what, request, options)
       if ('value' in response && response.value !== undefined) return response.value
@@ -122,8 +141,13 @@ export class Caller {
   #rejection(what: string, error: unknown, expected: readonly Rejection['code'][]): Rejection {
     const rejection = rejectionOf(error)
     const { code } = rejection
-    const isTemporary = code === 'refused' || code === 'lost' || code === 'overloaded' || HTTP_STATUS[code] >= 500
-    this.stage.context.judge.demand(isTemporary || expected.includes(code), 'rejection', () => `${this.name}: ${what} got ${code}: ${String(error)}`)
+    const isTemporary =
+      code === 'refused' || code === 'lost' || code === 'overloaded' || HTTP_STATUS[code] >= 500
+    this.stage.context.judge.demand(
+      isTemporary || expected.includes(code),
+      'rejection',
+      () => `${this.name}: ${what} got ${code}: ${String(error)}`,
+    )
     return rejection
   }
 }

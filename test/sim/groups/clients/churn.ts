@@ -5,7 +5,15 @@ import type { Caller } from './caller.ts'
 
 const EXPECTED = ['group-not-found', 'group-config-differs', 'topic-deleted'] as const
 const ignore = (): void => {}
-const LISTENER: MemberListener = { silentMs: () => 0, leasedCount: () => 0, assigned: ignore, revoking: ignore, revoked: ignore, configured: ignore, ended: ignore }
+const LISTENER: MemberListener = {
+  silentMs: () => 0,
+  leasedCount: () => 0,
+  assigned: ignore,
+  revoking: ignore,
+  revoked: ignore,
+  configured: ignore,
+  ended: ignore,
+}
 
 /**
  * Creates, uses and deletes groups concurrently, also on topics that are being deleted, and never settles a record. The
@@ -15,8 +23,10 @@ export async function churn(caller: Caller): Promise<void> {
   const { random, stage } = caller
   const actions: Record<string, (groups: ConsumerGroups, ref: GroupRef) => Promise<unknown>> = {
     delete: (groups, ref) => groups.delete(ref, undefined),
-    list: (groups) => groups.list({ topic: undefined, prefix: '', after: undefined, limit: 3, grants: ['admin'] }),
-    fetch: (groups, ref) => groups.fetch(ref, { mode: undefined, limit: 100, bytesMax: 1e6, waitMs: 3_000, signal: undefined }),
+    list: (groups) =>
+      groups.list({ topic: undefined, prefix: '', after: undefined, limit: 3, grants: ['admin'] }),
+    fetch: (groups, ref) =>
+      groups.fetch(ref, { mode: undefined, limit: 100, bytesMax: 1e6, waitMs: 3_000, signal: undefined }),
     join: async (groups, ref) => (await groups.join(ref, 'visitor', LISTENER)).end('detach'),
   }
   while (!stage.context.isHealed) {

@@ -23,7 +23,11 @@ export class GroupAdministrator {
     const { context } = caller.stage
     const actions: Promise<unknown>[] = []
     while (!context.isHealed) {
-      actions.push(this.#act(caller.random.pick(context.swarm.adminActions)).catch((error: unknown) => context.failed(error)))
+      actions.push(
+        this.#act(caller.random.pick(context.swarm.adminActions)).catch((error: unknown) =>
+          context.failed(error),
+        ),
+      )
       await caller.sleep(caller.random.between(0, context.swarm.adminEveryMs))
     }
     await Promise.all(actions)
@@ -39,11 +43,16 @@ export class GroupAdministrator {
     const response = await caller.call('describe', (ports) => ports.groups.describe(group.refAt(ports)))
     if (!('value' in response)) return undefined
     const status = response.value
-    caller.stage.context.judge.demand(status.revision >= revision, 'G8', () => `${group.name} went back from revision ${revision} to ${status.revision}`)
+    caller.stage.context.judge.demand(
+      status.revision >= revision,
+      'G8',
+      () => `${group.name} went back from revision ${revision} to ${status.revision}`,
+    )
     group.revision = Math.max(group.revision, status.revision)
     for (const { partition, nextOffset, highWatermark = 0 } of status.partitions) {
       caller.stage.clients.histories.reported(group.topic, partition, highWatermark)
-      if (group.mode === 'ordered') group.history.push({ type: 'position', partition, nextOffset, startMs, endMs: caller.nowMs })
+      if (group.mode === 'ordered')
+        group.history.push({ type: 'position', partition, nextOffset, startMs, endMs: caller.nowMs })
     }
     return status
   }
@@ -52,7 +61,9 @@ export class GroupAdministrator {
   async dismissAll(): Promise<void> {
     const group = this.#group
     if (group.config.deadLetterTopic === null)
-      await this.#caller.call('dismiss', (ports) => ports.groups.act(group.refAt(ports), 'dismiss', { state: 'parked' }))
+      await this.#caller.call('dismiss', (ports) =>
+        ports.groups.act(group.refAt(ports), 'dismiss', { state: 'parked' }),
+      )
   }
 
   async #act(action: (typeof ADMIN_ACTIONS)[number]): Promise<unknown> {
@@ -91,38 +102,63 @@ export class GroupAdministrator {
     const group = this.#group
     const startMs = caller.nowMs
     const ifRevision = caller.random.chance(0.3) ? group.revision : undefined
-    const response = await caller.call(`alter ${JSON.stringify(change)}`, (ports) => ports.groups.alter(group.refAt(ports), change, ifRevision), {
-      expected: ifRevision === undefined ? [] : ['etag-mismatch'],
-    })
+    const response = await caller.call(
+      `alter ${JSON.stringify(change)}`,
+      (ports) => ports.groups.alter(group.refAt(ports), change, ifRevision),
+      {
+        expected: ifRevision === undefined ? [] : ['etag-mismatch'],
+      },
+    )
     const revision = 'value' in response ? response.value.group.revision : undefined
     const outcome = 'value' in response ? 'ok' : response.isDefinite ? 'failed' : 'unknown'
     group.revision = Math.max(group.revision, revision ?? 0)
-    group.history.push({ type: 'alter', startMs, endMs: caller.nowMs, outcome, seek: change.seek, ifRevision, revision })
+    group.history.push({
+      type: 'alter',
+      startMs,
+      endMs: caller.nowMs,
+      outcome,
+      seek: change.seek,
+      ifRevision,
+      revision,
+    })
     return outcome === 'ok'
   }
 
   async #replay(): Promise<void> {
     const group = this.#group
-    const parked = await this.#caller.call('list parked', (ports) => ports.groups.records(group.refAt(ports), { state: 'parked', after: undefined, limit: 3 }))
+    const parked = await this.#caller.call('list parked', (ports) =>
+      ports.groups.records(group.refAt(ports), { state: 'parked', after: undefined, limit: 3 }),
+    )
     if (!('value' in parked) || parked.value.records.length === 0) return
     group.history.push({ type: 'replay', records: parked.value.records })
-    await this.#caller.call('replay', (ports) => ports.groups.act(group.refAt(ports), 'replay', parked.value.records))
+    await this.#caller.call('replay', (ports) =>
+      ports.groups.act(group.refAt(ports), 'replay', parked.value.records),
+    )
   }
 
   async #removeMember(): Promise<void> {
     const members = (await this.describe())?.members ?? []
     if (members.length === 0) return
     const { member } = this.#caller.random.pick(members)
-    await this.#caller.call(`remove ${member}`, (ports) => ports.groups.removeMember(this.#group.refAt(ports), member), { expected: ['not-found'] })
+    await this.#caller.call(
+      `remove ${member}`,
+      (ports) => ports.groups.removeMember(this.#group.refAt(ports), member),
+      { expected: ['not-found'] },
+    )
   }
 
   async #grow(): Promise<void> {
     const { name, partitions } = this.#group.topic
     if (partitions.length >= PARTITIONS_MAX) return
     this.#caller.stage.clients.topicOracle.maybeAltered(name)
-    const response = await this.#caller.call('add a partition', ({ topics }) => topics.alter(name, { config: {}, partitions: partitions.length + 1 }, undefined, BY_OPERATOR), {
-      expected: ['invalid-config', 'etag-mismatch', 'not-enough-brokers'],
-    })
+    const response = await this.#caller.call(
+      'add a partition',
+      ({ topics }) =>
+        topics.alter(name, { config: {}, partitions: partitions.length + 1 }, undefined, BY_OPERATOR),
+      {
+        expected: ['invalid-config', 'etag-mismatch', 'not-enough-brokers'],
+      },
+    )
     if ('value' in response) this.#group.topic = response.value
   }
 }

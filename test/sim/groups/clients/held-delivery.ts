@@ -46,7 +46,8 @@ export class HeldDelivery {
     })
     this.#leased(this.open, fetched.leaseMs)
     const { partition, offset: nextOffset } = this.open[0]!
-    if (group.mode === 'ordered') group.history.push({ type: 'position', partition, nextOffset, startMs: askedMs, endMs: nowMs })
+    if (group.mode === 'ordered')
+      group.history.push({ type: 'position', partition, nextOffset, startMs: askedMs, endMs: nowMs })
   }
 
   /** Finishes the first open record. */
@@ -70,7 +71,8 @@ export class HeldDelivery {
   report(extend: boolean): Report {
     const jobs = this.#unreported.splice(0)
     const last = this.open.length === 0 ? jobs.at(-1)?.work.result : undefined
-    const rest = last === 'abandoned' || (last !== 'failed' && this.#caller.random.chance(0.5)) ? last : undefined
+    const rest =
+      last === 'abandoned' || (last !== 'failed' && this.#caller.random.chance(0.5)) ? last : undefined
     const named = (result: Work['result']) =>
       jobs
         .filter(({ work }) => work.result === result && result !== rest)
@@ -78,9 +80,17 @@ export class HeldDelivery {
     const failed = named('failed')
     if (failed.length > 0 || rest === 'abandoned') this.#group.failedDeliveries.add(this.#id)
     return {
-      settlement: { delivery: this.#token, done: named('done'), failed, released: named('released'), rest: rest && { as: rest }, extend },
+      settlement: {
+        delivery: this.#token,
+        done: named('done'),
+        failed,
+        released: named('released'),
+        rest: rest && { as: rest },
+        extend,
+      },
       confirm: ({ lost, leaseMs }) => {
-        const isKept = (job: Job) => !lost.some(({ partition, offset }) => partition === job.partition && offset === job.offset)
+        const isKept = (job: Job) =>
+          !lost.some(({ partition, offset }) => partition === job.partition && offset === job.offset)
         for (const { work } of jobs.filter(isKept)) work.confirmedMs ??= this.#caller.nowMs
         if (leaseMs !== undefined && leaseMs > 0) this.#leased(this.open.filter(isKept), leaseMs)
       },
@@ -89,6 +99,7 @@ export class HeldDelivery {
 
   #leased(jobs: readonly Job[], leaseMs: number): void {
     this.#group.leases.promised(`delivery ${this.#id}`, leaseMs)
-    for (const { work } of jobs) work.leaseEndMs = Math.max(work.leaseEndMs, this.#caller.nowMs + CLOCK_MARGIN * leaseMs)
+    for (const { work } of jobs)
+      work.leaseEndMs = Math.max(work.leaseEndMs, this.#caller.nowMs + CLOCK_MARGIN * leaseMs)
   }
 }

@@ -33,7 +33,8 @@ export class Member {
     let { name } = caller
     for (let count = 1; !stage.over.aborted; count++) {
       // Borrowers get records only while the group has no members.
-      if (this.#group.style === 'mixed' && !stage.context.isHealed) await caller.sleep(random.between(0, LEASE_MS))
+      if (this.#group.style === 'mixed' && !stage.context.isHealed)
+        await caller.sleep(random.between(0, LEASE_MS))
       const connection = (this.connection = new MemberConnection(name, caller, this.#group))
       const handle = await this.#join(connection)
       if (handle !== undefined) await this.#consume({ connection, handle })
@@ -49,7 +50,12 @@ export class Member {
     const response = await caller.call(
       `join as ${name}`,
       async (ports) => {
-        const handle = await ports.groups.join(this.#group.refAt(ports), name, connection, caller.random.chance(0.3))
+        const handle = await ports.groups.join(
+          this.#group.refAt(ports),
+          name,
+          connection,
+          caller.random.chance(0.3),
+        )
         if (signal.aborted) await handle.end('detach')
         else handle.start()
         return handle
@@ -57,8 +63,8 @@ export class Member {
       { broker, signal },
     )
     if ('value' in response) return response.value
-connection.close()
-return undefined
+    connection.close()
+    return undefined
   }
 
   async #consume(session: Session): Promise<void> {
@@ -71,7 +77,11 @@ return undefined
       if (caller.stage.over.aborted || caller.suffers('leave', 0.3)) return this.#end(session, 'leave', 0)
       if (caller.suffers('crash a member', 0.3)) {
         const isAlone = connection.owned.size === 1
-        const silent = [...connection.owned.values()].map((owned) => ({ ...claimOf(owned), endOffset: owned.position + 1, isAlone }))
+        const silent = [...connection.owned.values()].map((owned) => ({
+          ...claimOf(owned),
+          endOffset: owned.position + 1,
+          isAlone,
+        }))
         caller.spawn('report silence', this.#commit(session, { silent }, []))
         return this.#end(session, 'detach', caller.random.pick([0, LEASE_MS]))
       }
@@ -107,22 +117,35 @@ return undefined
     const logStart = stage.clients.trims.shownFrom(topic, partition)
     owned.position = Math.max(first, logStart)
     const count = connection.isPaused ? 0 : 1 + random.integer(8)
-    const works = await this.#process(connection, owned, Math.min(owned.position + count, stage.clients.histories.knownEnd(topic, partition)))
+    const works = await this.#process(
+      connection,
+      owned,
+      Math.min(owned.position + count, stage.clients.histories.knownEnd(topic, partition)),
+    )
     const last = works.at(-1)
     const claim = { partition, fence }
-    const positions = owned.position > first ? [{ ...claim, nextOffset: owned.position, ...(logStart > first && { logStart }) }] : []
-    const failed = last?.result === 'failed' ? [{ ...claim, offset: owned.position, delayMs: last.delayMs }] : []
+    const positions =
+      owned.position > first
+        ? [{ ...claim, nextOffset: owned.position, ...(logStart > first && { logStart }) }]
+        : []
+    const failed =
+      last?.result === 'failed' ? [{ ...claim, offset: owned.position, delayMs: last.delayMs }] : []
     const release = owned.isRevoking && random.chance(0.5) ? [claim] : []
     const extend = owned.isRevoking && release.length === 0 ? [claim] : []
     if (failed.length + release.length > 0) connection.drop(claim)
     else if (positions.length + extend.length === 0) return
     const commit = () => this.#commit(session, { positions, failed, release, extend }, works)
     this.#caller.spawn('commit', commit())
-    if (this.#caller.suffers('repeat a request', 3)) this.#caller.spawn('late commit', this.#caller.sleep(random.exponential(LEASE_MS / 3)).then(commit))
+    if (this.#caller.suffers('repeat a request', 3))
+      this.#caller.spawn('late commit', this.#caller.sleep(random.exponential(LEASE_MS / 3)).then(commit))
   }
 
   /** Advances the position up to `end`, or to the first record that fails. */
-  async #process({ name: client, openedMs: askedMs }: MemberConnection, owned: Owned, end: number): Promise<Work[]> {
+  async #process(
+    { name: client, openedMs: askedMs }: MemberConnection,
+    owned: Owned,
+    end: number,
+  ): Promise<Work[]> {
     const caller = this.#caller
     const { partition, fence, source } = owned
     const works: Work[] = []
@@ -131,9 +154,16 @@ return undefined
       const delayMs = caller.suffers('fail') ? caller.random.integer(3_000) : undefined
       const result = delayMs !== undefined || this.#group.isPoison(input) ? 'failed' : 'done'
       if (result === 'done' && !(await storeOutput(caller, this.#group, input))) break
-      const records = [[partition, input.offset, input.offset === owned.nextOffset ? owned.attempt : 1] as const]
+      const records = [
+        [partition, input.offset, input.offset === owned.nextOffset ? owned.attempt : 1] as const,
+      ]
       // The work takes no time, because the connection records the ownership.
-      const times = { askedMs, receivedMs: caller.nowMs, finishedMs: caller.nowMs, leaseEndMs: Number.MAX_VALUE }
+      const times = {
+        askedMs,
+        receivedMs: caller.nowMs,
+        finishedMs: caller.nowMs,
+        leaseEndMs: Number.MAX_VALUE,
+      }
       works.push({ type: 'work', client, records, source, fence, ...times, result, delayMs })
       if (result === 'failed') break
     }
@@ -141,9 +171,16 @@ return undefined
     return works
   }
 
-  async #commit({ connection, handle }: Session, commit: MemberCommit, works: readonly Work[]): Promise<void> {
+  async #commit(
+    { connection, handle }: Session,
+    commit: MemberCommit,
+    works: readonly Work[],
+  ): Promise<void> {
     if (!connection.isBrokerAlive) return
-    const response = await this.#caller.call('commit', () => handle.commit(commit), { broker: connection.broker, expected: ['member-fenced'] })
+    const response = await this.#caller.call('commit', () => handle.commit(commit), {
+      broker: connection.broker,
+      expected: ['member-fenced'],
+    })
     if (!('value' in response)) connection.close()
     else if (response.value.length === 0) for (const work of works) work.confirmedMs ??= this.#caller.nowMs
   }
@@ -154,7 +191,8 @@ return undefined
     connection.close()
     const end = async (): Promise<void> => {
       await caller.sleep(delayMs)
-      if (connection.isBrokerAlive) await caller.call(how, () => handle.end(how), { broker: connection.broker })
+      if (connection.isBrokerAlive)
+        await caller.call(how, () => handle.end(how), { broker: connection.broker })
     }
     caller.spawn(how, end())
   }

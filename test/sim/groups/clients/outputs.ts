@@ -22,7 +22,8 @@ export async function storeOutput(
   for (;;) {
     const response = await caller.call(
       `output ${value}`,
-      async ({ topics, log }) => log.append({ ...batch, topic: (await topics.find(OUTPUT_TOPIC))!, acks: 'majority' }),
+      async ({ topics, log }) =>
+        log.append({ ...batch, topic: (await topics.find(OUTPUT_TOPIC))!, acks: 'majority' }),
       { expected: ['producer-fenced'] },
     )
     if ('value' in response) {

@@ -46,14 +46,21 @@ export class Worker {
       settle: report && [report.settlement],
     }
     while (!stage.over.aborted) {
-      const patienceMs = caller.suffers('hang up', 2) ? random.exponential(30) : request.waitMs + RESPONSE_MS_MAX
+      const patienceMs = caller.suffers('hang up', 2)
+        ? random.exponential(30)
+        : request.waitMs + RESPONSE_MS_MAX
       const signal = caller.timeout(patienceMs)
       const broker = stage.clients.anyBroker(random)
       const { incarnation, machine } = broker
       // A paused broker notices the closed connection only when it resumes. Behind a proxy, it may never notice.
       const closed = new AbortController()
-      if (request.waitMs === FINAL_WAIT_MS || random.chance(0.7)) signal.addEventListener('abort', () => machine.inProcess(incarnation, () => closed.abort(null)))
-      const response = await caller.call('fetch', (ports) => ports.groups.fetch(group.refAt(ports), { ...request, signal: closed.signal }), { broker, signal })
+      if (request.waitMs === FINAL_WAIT_MS || random.chance(0.7))
+        signal.addEventListener('abort', () => machine.inProcess(incarnation, () => closed.abort(null)))
+      const response = await caller.call(
+        'fetch',
+        (ports) => ports.groups.fetch(group.refAt(ports), { ...request, signal: closed.signal }),
+        { broker, signal },
+      )
       if ('value' in response && !caller.suffers('lose a response')) {
         const { lost, delivery } = response.value
         report?.confirm({ lost })
@@ -95,8 +102,11 @@ export class Worker {
   async #settle(report: Report): Promise<void> {
     const caller = this.#caller
     const send = () =>
-      caller.call('settle', (ports) => ports.groups.settle(this.#group.refAt(ports), report.settlement), { signal: caller.timeout(RESPONSE_MS_MAX) })
-    if (caller.suffers('repeat a request', 3)) caller.spawn('late settle', caller.sleep(caller.random.exponential(LEASE_MS / 3)).then(send))
+      caller.call('settle', (ports) => ports.groups.settle(this.#group.refAt(ports), report.settlement), {
+        signal: caller.timeout(RESPONSE_MS_MAX),
+      })
+    if (caller.suffers('repeat a request', 3))
+      caller.spawn('late settle', caller.sleep(caller.random.exponential(LEASE_MS / 3)).then(send))
     for (;;) {
       const response = await send()
       if ('value' in response && !caller.suffers('lose a response')) return report.confirm(response.value)
