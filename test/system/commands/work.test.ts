@@ -91,7 +91,7 @@ const CASES: Cases = {
       '',
       'SYNOD_HEADER_ODD=stale exec "$@"',
     )
-    await worker.prints(/^1.*\n/m)
+    await worker.prints(/^1.*source\|\n/m)
     assert.deepEqual(worker.said.out.split('\n'), [
       '|text/csv|a b||{"trace-id":"a b","odd":"x\\u0000"}|{"raw":"/w=="}|id|source|',
       '1||||{}|{}|id|source|',
