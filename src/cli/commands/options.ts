@@ -85,7 +85,7 @@ export async function adminClusterOf(
   return asAdministrator(broker, isUrlChosen ? url : [broker.url])
 }
 
-/** In a broker's container, the settings are variables and there is no file. A key still takes precedence. */
+/** A broker in a container takes its settings from variables, not from a file. A key still takes precedence. */
 function isInBrokerEnvironment(): boolean {
   const secret = variable('SYNOD_CLUSTER_SECRET') ?? variable('SYNOD_CLUSTER_SECRET_FILE')
   return secret !== undefined && keyFromEnvironment() === undefined

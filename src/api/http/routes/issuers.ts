@@ -256,7 +256,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
         throw new SynodError('not-found', 'This cluster accepts no JWTs.', {
           hint: 'Use a key, or add an issuer with `synod issuer set`.',
         })
-      // An issuer whose keys were entered by hand is no server that a client could ask.
+      // A client cannot contact an issuer whose keys were entered by hand.
       const servers = issuers.filter(({ jwks, issuer }) => jwks === undefined && URL.canParse(issuer))
       return c.json(
         {
