@@ -1,5 +1,5 @@
 import type { RecordId } from '../port/status.ts'
-import type { Results, SettleCommand } from './commands.ts'
+import type { RecordRun, Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
 import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
@@ -36,8 +36,12 @@ export class QueueRecords {
       const wasNamedBefore =
         delivery === undefined
           ? record?.delivery === command.delivery && record.isReturned
-          : !isLeasedTo(record, delivery.id) && !wasTaken(delivery, id)
-      if (!isNamed && wasNamedBefore) continue
+          : !isLeasedTo(record, delivery.id) && !includes(delivery.taken ?? [], id)
+      if (!isNamed && wasNamedBefore) {
+        const isAsked = outcome !== undefined || command.extend === true
+        if (isAsked && delivery !== undefined && wasNotRevived(delivery, id, record)) lost.push(id)
+        continue
+      }
       if (outcome === undefined) remaining.push(id)
       else if (this.settleRecord(group, command.delivery, id, outcome)) settled++
       else lost.push(id)
@@ -281,8 +285,14 @@ function find(group: ConsumerGroup, { partition, offset }: RecordId): OpenRecord
   return group.partitions[partition]?.records?.get(offset)
 }
 
-function wasTaken({ taken = [] }: Delivery, { partition, offset }: RecordId): boolean {
-  return taken.some(
+/** A revived delivery has only the records that it got back, but its worker's token still lists the others. */
+function wasNotRevived(delivery: Delivery, id: RecordId, record: OpenRecord | undefined): boolean {
+  if (record === undefined || (record.delivery === delivery.id && record.isReturned)) return false
+  return !includes(delivery.runs, id)
+}
+
+function includes(runs: readonly RecordRun[], { partition, offset }: RecordId): boolean {
+  return runs.some(
     ([index, first, count]) => index === partition && offset >= first && offset < first + count,
   )
 }

@@ -149,6 +149,17 @@ test('a late extension revives the records that no other worker has got', () => 
   assert.deepEqual(group.tryLease(), NONE)
 })
 
+test('a revived delivery keeps reporting the records that an operator or another worker has taken', () => {
+  const group = new TestGroup('queue', [4])
+  const late = group.lease()
+  group.settle(late, { nack: [{ partition: 0, offset: 3, park: true }] })
+  group.send({ kind: 'act', request: group.newRequest(), action: 'park', runs: [[0, 0, 1]] })
+  group.shard.advance(LEASE_MS)
+  assert.equal(text(group.lease(1)), '0@1')
+  for (const how of [{ extend: true }, { extend: true }, { rest: { as: 'done' } }] as const)
+    assert.equal(text(group.settle(late, how).lost), '0@0 0@1')
+})
+
 test('a record is leased alone after two expiries', () => {
   const group = new TestGroup('queue', [2], { retryMs: 0 })
   for (const _ of upTo(2)) {
