@@ -1,19 +1,26 @@
+import { claimOf } from '../port/groups.ts'
 import { memberView } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
-import type { MemberBeat, MemberId, MemberState } from './member-messages.ts'
+import { digestOf, TRUST_SHARE, type MemberBeat, type MemberId, type MemberState } from './member-messages.ts'
 import type { Alarm } from './shard-time.ts'
 
 /** Members that expire within this time share a command. A failed command is repeated after it. */
 const SWEEP_MS_MIN = 100
+const SWEEPS_PER_LEASE = 4
+/** A deadline is postponed when this share of a lease is left, so that more than `TRUST_SHARE` is left at the next sweep. */
+const POSTPONE_SHARE = 0.8
 
 interface Lease {
   readonly instance: string
   /** In the coordinator's `ranMs`. */
   heardAtMs: number
-  /** As of the last heartbeat. */
+  /** When the client stops relying on its partitions, in `ranMs`. Infinity unless its broker has reported that. */
+  trustEndMs: number
+  /** As of the last heartbeat, like `seen`. */
   leased: number
+  seen: number
   isProven: boolean
   /** Final, because a proposal that timed out can still be chosen. */
   isExpiring: boolean
@@ -26,7 +33,7 @@ interface GroupLeases {
   isSweeping: boolean
 }
 
-/** When the coordinator last heard from each member. It removes the members that stay silent for a lease. */
+/** When the coordinator last heard from each member. It removes those whose lease has ended. See ../members/DESIGN.md. */
 export class MemberLeases {
   readonly #leadership: ShardLeadership
   readonly #onChange: (group: number) => void
@@ -45,13 +52,20 @@ export class MemberLeases {
     })
   }
 
-  hear(beats: readonly Omit<MemberBeat, 'seen'>[]): void {
+  hear(beats: readonly MemberBeat[]): void {
     const ranMs = this.#leadership.time.ranMs()
     const proven = new Set<number>()
-    for (const { group, member, instance, client, leased } of beats) {
+    for (const { group, member, instance, client, leased, seen, trustMs } of beats) {
       const lease = this.#find(group, member)
-      if (lease?.instance !== instance || lease.isExpiring || client === 'silent') continue
+      if (lease?.instance !== instance || lease.isExpiring) continue
+      lease.seen = seen
+      if (trustMs !== undefined && lease.trustEndMs === Infinity) {
+        lease.trustEndMs = ranMs + trustMs
+        this.#groups.get(group)!.alarm.setIn(0)
+      }
+      if (client === 'silent') continue
       lease.heardAtMs = ranMs
+      lease.trustEndMs = Infinity
       lease.leased = leased
       if (client !== 'proven' || lease.isProven) continue
       lease.isProven = true
@@ -101,12 +115,20 @@ export class MemberLeases {
     for (const name of byMember.keys()) if (!group.members.has(name)) byMember.delete(name)
     for (const { name, instance } of group.members.values())
       if (byMember.get(name)?.instance !== instance)
-        byMember.set(name, { instance, heardAtMs, leased: 0, isProven: false, isExpiring: false })
+        byMember.set(name, {
+          instance,
+          heardAtMs,
+          trustEndMs: Infinity,
+          leased: 0,
+          seen: 0,
+          isProven: false,
+          isExpiring: false,
+        })
     if (leases.leaseMs === group.config.leaseMs) return
     // The last heartbeat of a live member can be older than a shortened lease.
     for (const lease of byMember.values()) lease.heardAtMs = heardAtMs
     leases.leaseMs = group.config.leaseMs
-    leases.alarm.setIn(leases.leaseMs)
+    leases.alarm.setIn(0)
   }
 
   async #sweep(group: number): Promise<void> {
@@ -114,11 +136,12 @@ export class MemberLeases {
     if (leases === undefined) return
     const ranMs = this.#leadership.time.ranMs()
     const members = []
-    let nextMs = leases.leaseMs
+    let nextMs = leases.leaseMs / SWEEPS_PER_LEASE
     for (const [member, lease] of leases.byMember) {
-      const leftMs = lease.isExpiring ? 0 : lease.heardAtMs + leases.leaseMs - ranMs
+      const leftMs = lease.isExpiring ? 0 : removalMs(lease, leases.leaseMs) - ranMs
       lease.isExpiring = leftMs <= 0
       if (lease.isExpiring) members.push({ member, instance: lease.instance })
+      else this.#postponeUnseenDeadlines({ group, member, instance: lease.instance }, lease.seen)
       nextMs = Math.min(nextMs, leftMs)
     }
     // The alarm is always set, because pauses of this process are detected only then.
@@ -128,4 +151,22 @@ export class MemberLeases {
     await this.#leadership.submit({ kind: 'leave', group, members, why: 'expired' }).catch(ignoreExpected)
     leases.isSweeping = false
   }
+
+  /** A client that has not been sent `revoking` still relies on the partition, so the deadline must not pass yet. */
+  #postponeUnseenDeadlines(id: MemberId, seen: number): void {
+    const state = this.stateOf(id)
+    if (typeof state === 'string') return
+    const extend = state.partitions
+      .filter(({ releaseInMs = Infinity }) => releaseInMs < POSTPONE_SHARE * state.leaseMs)
+      .map(claimOf)
+    if (extend.length === 0 || digestOf(state) === seen) return
+    const { group, member } = id
+    void this.#leadership.submit({ kind: 'commit', group, member, extend }).catch(ignoreExpected)
+  }
+}
+
+/** A broker can send frames until the lease ends. Its client may miss the `revoked` that follows, and rely on the last one. */
+function removalMs({ heardAtMs, trustEndMs }: Lease, leaseMs: number): number {
+  const leaseEndMs = heardAtMs + leaseMs
+  return Math.max(leaseEndMs, Math.min(trustEndMs, leaseEndMs + TRUST_SHARE * leaseMs))
 }

@@ -3,6 +3,9 @@ import { crc32 } from 'node:zlib'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { MemberView } from '../machine/views.ts'
 
+/** A client relies on its partitions for this share of a lease after the last frame from its broker. */
+export const TRUST_SHARE = 0.5
+
 export interface MemberId extends MemberInstance {
   /** The id of the group. */
   readonly group: number
@@ -25,6 +28,8 @@ export interface MemberBeat extends MemberId {
   readonly client: 'silent' | 'new' | 'proven'
   /** See `MemberListener.leasedCount`. It is only displayed. */
   readonly leased: number
+  /** The client relies on its partitions for at most this much longer. Set only if the broker knows that, and renews nothing. */
+  readonly trustMs?: number | undefined
 }
 
 export interface MemberHeartbeat {

@@ -47,7 +47,7 @@ export class MemberRequests {
       // Another join got between two attempts of this one. The state says whether that is final.
       if (!hasCode(error, 'member-fenced')) throw error
     }
-    this.leases.hear([{ ...id, client: 'new', leased: 0 }])
+    this.leases.hear([{ ...id, client: 'new', leased: 0, seen: 0 }])
     return {
       ...(await this.#reply([id], 0)),
       group: group.id,

@@ -3,7 +3,13 @@ import { sleep, type Clock } from '../../../base/time/clock.ts'
 import type { GroupMember, MemberCommit, MemberListener } from '../port/groups.ts'
 import { termsOf } from '../port/settings.ts'
 import { ignoreExpected } from '../coordinator/errors.ts'
-import { digestOf, type Joined, type MemberBeat, type MemberId } from '../coordinator/member-messages.ts'
+import {
+  digestOf,
+  TRUST_SHARE,
+  type Joined,
+  type MemberBeat,
+  type MemberId,
+} from '../coordinator/member-messages.ts'
 import type { OwnedPartition } from '../machine/views.ts'
 import { CommitQueue } from './commit-queue.ts'
 import { HeldPartitions, SAFE_SHARE } from './held-partitions.ts'
@@ -115,15 +121,28 @@ export class LocalMember implements GroupMember, Beating {
 
   beat(): MemberBeat {
     const leased = this.#listener?.leasedCount() ?? 0
-    return { ...this.#id, seen: digestOf(this.#latest.state), client: this.#client(), leased }
+    const client = this.#client()
+    // A client that replies to no ping receives nothing, and any later frame is behind `revoked`.
+    const hasStopped = client === 'silent' && this.#link.clock.nowMs() >= this.#leaseEndMs
+    return {
+      ...this.#id,
+      seen: digestOf(this.#latest.state),
+      client,
+      leased,
+      ...(hasStopped && { trustMs: 0 }),
+    }
   }
 
   /** A reply confirms a lease that began with its request. So two intervals pass between a request and the next confirmation. */
   waitMs(): number {
     const { leaseMs } = this.#config
     const intervalMs = Math.min(INTERVAL_MS_MAX, leaseMs / 3, (SAFE_SHARE * leaseMs - FAILOVER_MS) / 2)
-    if (typeof this.#latest.state === 'string' || this.#client() === 'silent') return intervalMs
-    return Math.max(0, Math.min(intervalMs, this.#renewedAtMs + 2 * intervalMs - this.#link.clock.nowMs()))
+    if (typeof this.#latest.state === 'string') return intervalMs
+    const nowMs = this.#link.clock.nowMs()
+    if (this.#client() !== 'silent')
+      return Math.max(0, Math.min(intervalMs, this.#renewedAtMs + 2 * intervalMs - nowMs))
+    // The first beat after the end of the lease lets the coordinator remove the member.
+    return nowMs < this.#leaseEndMs ? Math.min(intervalMs, this.#leaseEndMs - nowMs) : intervalMs
   }
 
   receive(report: MemberReport): void {
@@ -159,7 +178,7 @@ export class LocalMember implements GroupMember, Beating {
 
   #client(): MemberBeat['client'] {
     const silentMs = this.#listener?.silentMs() ?? Infinity
-    if (silentMs >= this.#config.leaseMs / 2) return 'silent'
+    if (silentMs >= TRUST_SHARE * this.#config.leaseMs) return 'silent'
     return this.#link.clock.nowMs() - silentMs >= this.#joinedAtMs + PROOF_MS ? 'proven' : 'new'
   }
 
@@ -209,6 +228,8 @@ export class LocalMember implements GroupMember, Beating {
     await this.#rejoining
     // If this fails, the lease frees the partitions.
     if (how === 'leave' && this.#failure === undefined) await this.#link.leave(this.#id).catch(ignoreExpected)
+    // The client may not know that its connection has ended.
+    else this.#link.heartbeats.sendLast({ ...this.beat(), trustMs: TRUST_SHARE * this.#config.leaseMs })
     this.#link.onEnded()
   }
 }

@@ -95,7 +95,7 @@ export class Members {
     return this.#shards.call(ref, this.#calls.remove, { key: groupKey(ref), member })
   }
 
-  /** The members keep their partitions for a lease, so that their clients can continue at another broker. */
+  /** The members keep their partitions for at least a lease, so that their clients can continue at another broker. */
   stop(): void {
     this.#stopError = new SynodError('draining', 'The broker is shutting down.')
     for (const member of this.#members) member.fail(this.#stopError)

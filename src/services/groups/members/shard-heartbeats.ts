@@ -53,6 +53,11 @@ export class ShardHeartbeats {
     this.#next = undefined
   }
 
+  /** Sends the last beat of a deleted member. If it is lost, the member's partitions only move later. */
+  sendLast(beat: MemberBeat): void {
+    void this.#send({ coordinator: undefined, waitMs: 0, members: [beat] }).catch(ignoreExpected)
+  }
+
   #beatWithin(delayMs: number): void {
     const nowMs = this.#clock.nowMs()
     const spacingMs = Math.min(SPACING_MS_MAX, SPACING_MS_PER_MEMBER * this.#members.size)

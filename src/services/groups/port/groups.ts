@@ -255,6 +255,6 @@ export interface GroupMember {
   commit(commit: MemberCommit): Promise<readonly number[]>
   /** The client is stopping, so the other members get its partitions as it releases them. */
   drain(): void
-  /** Finishes pending commits and stops renewing. `leave` frees the partitions at once, `detach` when the lease ends. Never rejects. */
+  /** Finishes pending commits and stops renewing. `leave` frees the partitions at once, `detach` after the lease. Never rejects. */
   end(how: 'leave' | 'detach'): Promise<void>
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { Client, LEASE_MS, withMembers } from './with-members.ts'
 
 const FIRST = ['assigned 0@0']
+const BOTH = [...FIRST, 'assigned 1@0']
 
 test('a silent client loses its partition before another gets it, and rejoins when it wakes up', async (t) => {
   const { cluster, join, expect, far, describe } = await withMembers(t)
@@ -29,6 +30,31 @@ test('a coordinator that is cut off renews nothing, and its successor keeps the 
   await cluster.refused(a.commit({ positions: [{ ...a.claim(), nextOffset: 1 }] }), 'outcome-unknown')
   await expect(a, ['revoked 0 unconfirmed', 'ended outcome-unknown'])
   await expect(b, FIRST, 2 * LEASE_MS)
+})
+
+for (const isRebalanced of [false, true])
+  test(`a client that misses \`${isRebalanced ? 'revoking' : 'revoked'}\` from a cut-off broker stops before the next owner starts`, async (t) => {
+    const { cluster, join, expect, near, far } = await withMembers(t, { partitions: 2 })
+    const a = await join('a', BOTH)
+    await cluster.pass(100)
+    cluster.isolate(near)
+    const b = isRebalanced ? await join('b', [], far) : undefined
+    await expect(a, ['revoked 0 unconfirmed', 'revoked 1 unconfirmed'], LEASE_MS)
+    const next = b ?? (await join('b', [], far))
+    // The client's last frame may have come just before `revoked`.
+    await cluster.pass(LEASE_MS / 2)
+    assert.deepEqual(next.events, [])
+    await expect(next, BOTH, LEASE_MS / 4)
+  })
+
+test('the partitions of a client whose connection has ended move after one lease', async (t) => {
+  const { cluster, join, expect, far } = await withMembers(t)
+  const b = await join('b', FIRST)
+  const a = await join('a', [], far)
+  await cluster.finish(b.end('detach'))
+  await cluster.pass(LEASE_MS / 2)
+  assert.deepEqual(a.events, [])
+  await expect(a, FIRST, LEASE_MS / 2 + 200)
 })
 
 test('the shortest lease and a commit survive a coordinator that falls silent just before its reply', async (t) => {

@@ -6,7 +6,8 @@ import { WebSocket } from '../credentials.ts'
 export type MemberFrame =
   | { readonly type: 'subscribed'; readonly member: string }
   | { readonly type: 'assigned'; readonly partitions: readonly Assignment[] }
-  | { readonly type: 'revoking' | 'revoked'; readonly partitions: readonly PartitionClaim[] }
+  | { readonly type: 'revoking'; readonly partitions: readonly PartitionClaim[]; readonly inMs: number }
+  | { readonly type: 'revoked'; readonly partitions: readonly PartitionClaim[] }
   | {
       readonly type: 'records'
       readonly fence: number

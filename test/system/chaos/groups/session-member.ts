@@ -13,7 +13,8 @@ interface Held extends Assignment {
   readonly startMs: number
   /** When the member gave the partition back, or learned that it was revoked. */
   endMs: number
-  isRevoking: boolean
+  /** The deadline of `revoking`, or Infinity. It binds the member even if `revoked` never arrives. */
+  releaseByMs: number
   /** The last queued step. The jobs of a partition run one after the other. */
   tail: Promise<void>
 }
@@ -76,7 +77,7 @@ class MemberSession {
       case 'assigned':
         return frame.partitions.forEach((assignment) => this.#assigned(assignment))
       case 'revoking':
-        return frame.partitions.forEach((claim) => this.#revoking(claim))
+        return frame.partitions.forEach((claim) => this.#revoking(claim, frame.inMs))
       case 'revoked':
         return frame.partitions.forEach((claim) => this.#revoked(claim))
       case 'records':
@@ -100,7 +101,7 @@ class MemberSession {
     if (known !== undefined)
       this.#wrong(`fence ${fence} of partition ${partition} before ${known.fence} was revoked`)
     const startMs = performance.now()
-    const held = { ...assignment, startMs, endMs: Infinity, isRevoking: false, tail: Promise.resolve() }
+    const held = { ...assignment, startMs, endMs: Infinity, releaseByMs: Infinity, tail: Promise.resolve() }
     this.#current.set(partition, held)
     this.#all.push(held)
     this.#consumer.options.record({
@@ -112,10 +113,10 @@ class MemberSession {
     })
   }
 
-  #revoking(claim: PartitionClaim): void {
+  #revoking(claim: PartitionClaim, inMs: number): void {
     const held = this.#held(claim, 'revoking')
     if (held === undefined) return
-    held.isRevoking = true
+    held.releaseByMs = performance.now() + inMs
     held.tail = held.tail.then(() => this.#release(held))
   }
 
@@ -136,7 +137,7 @@ class MemberSession {
     if (held === undefined) return
     const receivedMs = performance.now()
     held.tail = held.tail.then(async () => {
-      if (this.#owns(held) && !held.isRevoking)
+      if (this.#owns(held) && held.releaseByMs === Infinity)
         await this.#process({ ...job, source: held.source }, held, receivedMs)
       this.#socket.send({ type: 'credit', records: 1, bytes: job.key.length + job.text.length })
     })
@@ -200,7 +201,7 @@ class MemberSession {
   }
 
   #leaseEndMs(held: Held): number {
-    return Math.min(held.endMs, this.#socket.trustedUntilMs)
+    return Math.min(held.endMs, held.releaseByMs, this.#socket.trustedUntilMs)
   }
 
   #wrong(what: string): void {
