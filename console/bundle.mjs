@@ -1,11 +1,12 @@
-// Builds the console and the documentation that brokers serve. Each file is stored gzipped, and the name of a script or style
-// contains its hash.
+// Builds the console and the documentation that brokers serve. The name of a script or style contains its hash.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { gzipSync } from 'node:zlib'
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
 const GZIP_BYTES_MAX = 180_000
+/** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
+const BLOCK_BYTES = 1_000_000
 
 const OPTIONS = {
   bundle: true,
@@ -20,19 +21,36 @@ const OPTIONS = {
   logLevel: 'warning',
 }
 
-/** Writes all files into one JSON `file`, by name and as base64. Returns the paths of its sources. */
+/** Writes everything into one JSON `file`, which src/api/http/docs/built-files.ts describes. Returns the paths of its sources. */
 export async function bundleConsole(file) {
   const scripts = bundleScripts()
-  const [{ files, inputs }, site] = await Promise.all([
+  const [{ files, inputs }, { pages, files: siteFiles }] = await Promise.all([
     scripts,
     renderDocs(scripts.then(({ frame }) => frame)),
   ])
-  // Brokers unzip these pages themselves, so speed matters more than size.
-  for (const [name, text] of site) files.set(name, gzipSync(text, { level: 3 }))
+  for (const [name, text] of siteFiles) files.set(name, gzipSync(text))
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
   mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, JSON.stringify(Object.fromEntries(encoded)))
+  writeFileSync(file, JSON.stringify({ files: Object.fromEntries(encoded), blocks: blocksOf(pages) }))
   return inputs
+}
+
+function blocksOf(pages) {
+  const blocks = []
+  for (const [name, text] of pages) {
+    if ((blocks.at(-1)?.size ?? Infinity) >= BLOCK_BYTES) blocks.push({ size: 0, texts: [], ranges: [] })
+    const block = blocks.at(-1)
+    const start = block.size
+    block.size += Buffer.byteLength(text)
+    block.texts.push(text)
+    block.ranges.push([name, start, block.size])
+  }
+  // The default quality would take many seconds.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 6 }
+  return blocks.map(({ texts, ranges }) => ({
+    brotli: brotliCompressSync(texts.join(''), { params }).toString('base64'),
+    pages: ranges,
+  }))
 }
 
 /** Node 20 cannot run TypeScript, so the renderer is bundled first. It runs here while esbuild works in its own process. */

@@ -16,23 +16,26 @@ import { homePage, startPage } from './start-page.ts'
 type Entry = readonly [path: string, page: Page, variant?: Variant]
 
 /**
- * Returns the text of each file by its name. The `template` is template.html with the names of the styles and
+ * Returns the text of each page and of each other file, by name. The `template` is template.html with the names of the styles and
  * scripts, which esbuild builds in the meantime.
  */
-export async function renderSite(template: Promise<string>): Promise<Map<string, string>> {
+export async function renderSite(
+  template: Promise<string>,
+): Promise<Record<'pages' | 'files', Map<string, string>>> {
   const [manual, api, session] = [manualPages(), readApi(), readSessionApi()]
   const areas = [manualArea(manual), referenceArea(api, session), problemArea()]
   const files = new Map([[SEARCH_FILE, JSON.stringify(searchIndex(manual, api, session))]])
+  const pages = new Map<string, string>()
   const frame = await template
   for (const { sidebar, entries } of areas)
     for (const [path, page, variant] of entries) {
       const parts = { title: html`${page.title}`, body: layout(page, sidebar, path === '/' ? '/docs' : path) }
       const whole = frame.replaceAll(/\{(title|body)\}/g, (_, name: keyof typeof parts) => parts[name].html)
-      files.set(pageFile('text/html', path, variant), whole)
-      files.set(pageFile('text/markdown', path, variant), page.markdown)
-      files.set(pageFile('application/json', path, variant), JSON.stringify(page.json))
+      pages.set(pageFile('text/html', path, variant), whole)
+      pages.set(pageFile('text/markdown', path, variant), page.markdown)
+      pages.set(pageFile('application/json', path, variant), JSON.stringify(page.json))
     }
-  return files
+  return { pages, files }
 }
 
 interface Area {

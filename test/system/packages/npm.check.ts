@@ -13,7 +13,7 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
 import { check, nodeProgram } from './tools.ts'
 
-const PACKED_BYTES_MAX = 5_000_000
+const PACKED_BYTES_MAX = 3_000_000
 const FILES_MAX = 80
 
 test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {

@@ -28,7 +28,7 @@ export const PAGE_TYPES = ['text/markdown', 'text/html', 'application/json'] as 
 /** A page may have another text for a cluster that asks for keys, or for one that creates no topic on first use. */
 export type Variant = 'keys' | 'explicit-topics'
 
-/** The name of a page among the built files. No such name can be requested below /console/. */
+/** The name of a page in the built archive. */
 export function pageFile(type: (typeof PAGE_TYPES)[number], path: string, variant?: Variant): string {
   return `${variant ?? 'any'} ${type} ${path}`
 }

@@ -1,10 +1,9 @@
 /** Serves the files that console/bundle.mjs has built. */
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
-import { gunzipSync } from 'node:zlib'
 
 import { SynodError } from '../../../base/errors.ts'
 import { ALREADY_SENT, endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
+import { builtFile, unzipped } from '../docs/built-files.ts'
 import type { Provider, Served } from '../docs/served.ts'
 import { clusterName, type Exchange, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
@@ -24,14 +23,6 @@ const TYPES: Readonly<Record<string, string>> = {
 const DEPTH_MAX = 16
 /** A policy cannot name an IPv6 address, and other characters could end its directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
-
-/** The bundle has this file next to it. A broker that runs from compiled modules uses the bundle's. */
-const PLACES = ['console.json', '../../../../synod/console.json'].map(
-  (path) => new URL(path, import.meta.url),
-)
-
-let files: ReadonlyMap<string, Buffer> | undefined
-const contents = new WeakMap<Buffer, Buffer>()
 
 /** The route of a page for people. It is hidden from the OpenAPI document, and holds no data that needs a grant. */
 export function pageRoute(path: string): Route {
@@ -159,29 +150,4 @@ export function sendBuiltFile(context: Exchange, name: string, gzipped: Buffer) 
 
 export function escapeHtml(text: string): string {
   return text.replaceAll(/["&<>]/g, (character) => `&#${character.charCodeAt(0)};`)
-}
-
-/**
- * The gzipped content of a file that console/bundle.mjs has built. The first call reads them all, so that an upgrade
- * on disk cannot mix two versions.
- */
-export function builtFile(name: string): Buffer | undefined {
-  return (files ??= readFiles()).get(name)
-}
-
-export function builtFileNames(): string[] {
-  return [...(files ??= readFiles()).keys()]
-}
-
-/** Anyone may ask for these files, so all responses share one copy. */
-export function unzipped(gzipped: Buffer): Buffer {
-  if (!contents.has(gzipped)) contents.set(gzipped, gunzipSync(gzipped))
-  return contents.get(gzipped)!
-}
-
-function readFiles(): Map<string, Buffer> {
-  const place = PLACES.find((url) => existsSync(url))
-  const encoded =
-    place === undefined ? {} : (JSON.parse(readFileSync(place, 'utf8')) as Record<string, string>)
-  return new Map(Object.entries(encoded).map(([name, text]) => [name, Buffer.from(text, 'base64')]))
 }

@@ -5,18 +5,16 @@ import { suggestName } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { hintUrl } from '../../service/caller.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
+import { builtFile, builtPage, builtPageNames, hasBuiltPage } from '../docs/built-files.ts'
 import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../docs/served.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import {
   CONSOLE_PATH,
-  builtFile,
-  builtFileNames,
   escapeHtml,
   pagePolicy,
   pageRoute,
   sendBuiltFile,
   servedOf,
-  unzipped,
   withRelativeLinks,
 } from './console.ts'
 
@@ -25,7 +23,7 @@ type PageType = (typeof PAGE_TYPES)[number]
 /** Unlike the console, these pages may connect to any host, so that their examples work in a browser's developer tools. */
 const POLICY = pagePolicy(['http:', 'https:', 'ws:', 'wss:'])
 const PLACEHOLDERS = /\{served\}|\{clusterName\}|(?:http|ws):\/\/\{broker\}/g
-/** The Host header is part of the address, so a caller chooses its characters. */
+/** The values of placeholders may contain quotes and angle brackets. */
 const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
   'text/markdown': (text) => text,
   'text/html': escapeHtml,
@@ -44,7 +42,7 @@ const NOUNS: ReadonlyMap<string, string> = new Map([
 export const PAGE_ENDPOINTS: readonly Endpoint[] = [
   endpoint({
     route: pageRoute(SEARCH_FILE),
-    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(SEARCH_FILE)),
+    handle: ({ env }) => sendBuiltFile(env, SEARCH_FILE, required(builtFile(SEARCH_FILE))),
   }),
   ...['/', '/docs/*', '/problems/*'].map(page),
 ]
@@ -54,7 +52,7 @@ function page(route: string): Endpoint {
     route: { ...pageRoute(route), middleware: etag() },
     handle: (c) => {
       const { path } = c.env
-      if (builtFile(pageFile('text/html', path)) === undefined) throw missingPage(path)
+      if (!hasBuiltPage(pageFile('text/html', path))) throw missingPage(path)
       const type = preferredType(c.req.header('accept'), PAGE_TYPES)
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
         return c.redirect(`.${CONSOLE_PATH}`)
@@ -78,7 +76,7 @@ function missingPage(path: string): SynodError {
   const noun = NOUNS.get(parent)
   if (noun === undefined) return new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)
   const prefix = pageFile('text/html', `${parent}/`)
-  const names = builtFileNames()
+  const names = builtPageNames()
     .filter((file) => file.startsWith(prefix) && !file.includes('/', prefix.length))
     .map((file) => file.slice(prefix.length))
   const suggestion = suggestName(name.replace(/\.md$/, ''), names)
@@ -90,11 +88,10 @@ function missingPage(path: string): SynodError {
 
 /** Picks the variant for this cluster, and fills in what the build cannot know. */
 function textOf(type: PageType, path: string, context: RequestContext): string {
-  const gzipped =
-    (context.principal.isOpen === true ? undefined : builtFile(pageFile(type, path, 'keys'))) ??
-    (context.options.autoCreateTopics ? undefined : builtFile(pageFile(type, path, 'explicit-topics'))) ??
-    required(pageFile(type, path))
-  const text = unzipped(gzipped).toString()
+  const text =
+    (context.principal.isOpen === true ? undefined : builtPage(pageFile(type, path, 'keys'))) ??
+    (context.options.autoCreateTopics ? undefined : builtPage(pageFile(type, path, 'explicit-topics'))) ??
+    required(builtPage(pageFile(type, path)))
   const linked = type === 'text/html' ? withRelativeLinks(text, context.path) : text
   return linked.replaceAll(PLACEHOLDERS, (placeholder) => ESCAPES[type](valueOf(placeholder, context)))
 }
@@ -105,10 +102,9 @@ function valueOf(placeholder: string, context: RequestContext): string {
   return placeholder.startsWith('ws') ? hintUrl(context).replace('http', 'ws') : hintUrl(context)
 }
 
-function required(name: string): Buffer {
-  const gzipped = builtFile(name)
-  if (gzipped === undefined) throw new Error('The documentation is missing from this installation.')
-  return gzipped
+function required<Content>(content: Content | undefined): Content {
+  if (content === undefined) throw new Error('The documentation is missing from this installation.')
+  return content
 }
 
 /**

@@ -1,0 +1,80 @@
+/** Reads the archive that console/bundle.mjs has built. A broker that serves no page never loads it. */
+import { existsSync, readFileSync } from 'node:fs'
+import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+
+/** All bytes are base64. */
+interface StoredArchive {
+  /** Gzipped one by one, because browsers get them that way. */
+  readonly files: Readonly<Record<string, string>>
+  /** The pages of the manual resemble each other, so many are joined and compressed together. */
+  readonly blocks: readonly {
+    readonly brotli: string
+    readonly pages: readonly (readonly [name: string, start: number, end: number])[]
+  }[]
+}
+
+interface Page {
+  readonly block: Buffer
+  readonly start: number
+  readonly end: number
+}
+
+interface Archive {
+  readonly files: ReadonlyMap<string, Buffer>
+  readonly pages: ReadonlyMap<string, Page>
+}
+
+/** The bundle has this file next to it. A broker that runs from compiled modules uses the bundle's. */
+const PLACES = ['console.json', '../../../../synod/console.json'].map(
+  (path) => new URL(path, import.meta.url),
+)
+
+/** It is read as a whole, so that an upgrade on disk cannot mix two versions. */
+let archive: Archive | undefined
+/** Anyone may ask for a file or a page, so each is decompressed once, and all responses share that copy. */
+const contents = new WeakMap<Buffer | Page, Buffer>()
+
+/** The gzipped content of a script, a style, the console's page or the search index. */
+export function builtFile(name: string): Buffer | undefined {
+  return (archive ??= readArchive()).files.get(name)
+}
+
+export function unzipped(gzipped: Buffer): Buffer {
+  if (!contents.has(gzipped)) contents.set(gzipped, gunzipSync(gzipped))
+  return contents.get(gzipped)!
+}
+
+/** The text of a page of the manual, by the name that `pageFile` gives it. */
+export function builtPage(name: string): string | undefined {
+  const page = (archive ??= readArchive()).pages.get(name)
+  if (page === undefined) return undefined
+  // A view would keep the whole block in memory, so the page is copied.
+  if (!contents.has(page))
+    contents.set(page, Buffer.from(brotliDecompressSync(page.block).subarray(page.start, page.end)))
+  return contents.get(page)!.toString()
+}
+
+export function hasBuiltPage(name: string): boolean {
+  return (archive ??= readArchive()).pages.has(name)
+}
+
+export function builtPageNames(): string[] {
+  return [...(archive ??= readArchive()).pages.keys()]
+}
+
+function readArchive(): Archive {
+  const place = PLACES.find((url) => existsSync(url))
+  const { files, blocks }: StoredArchive =
+    place === undefined
+      ? { files: {}, blocks: [] }
+      : (JSON.parse(readFileSync(place, 'utf8')) as StoredArchive)
+  return {
+    files: new Map(Object.entries(files).map(([name, text]) => [name, Buffer.from(text, 'base64')])),
+    pages: new Map(
+      blocks.flatMap(({ brotli, pages }) => {
+        const block = Buffer.from(brotli, 'base64')
+        return pages.map(([name, start, end]) => [name, { block, start, end }] as const)
+      }),
+    ),
+  }
+}
