@@ -33,8 +33,8 @@ export interface Arrival {
   readonly requestId: string
   /** What the request addresses. It appears in errors and in the audit log. */
   readonly path: string
-  /** The name under which the client reached this broker, for commands in hints. */
-  readonly host: string
+  /** The name and port under which the client says that it reached this broker. */
+  readonly host: string | undefined
   /** The client's IP address. */
   readonly address: string
   /** The address of the socket. It differs from `address` behind a trusted proxy. */
@@ -69,7 +69,6 @@ export class Caller implements Arrival {
   readonly service: ApiService
   readonly requestId: string
   readonly path: string
-  readonly host: string
   readonly address: string
   readonly peer: string
   readonly account: ConnectionAccount
@@ -78,6 +77,7 @@ export class Caller implements Arrival {
   operationId = ''
   /** Present if the request is a change. The audit log records what its handler adds. */
   changes: Map<string, unknown> | undefined
+  readonly #claimedHost: string | undefined
   #principal = UNKNOWN_CALLER
   /** `LongRequests.changeCount` when the principal was resolved. */
   #changeCount = -1
@@ -91,7 +91,7 @@ export class Caller implements Arrival {
     this.service = service
     this.requestId = arrival.requestId
     this.path = arrival.path
-    this.host = arrival.host
+    this.#claimedHost = arrival.host
     this.address = arrival.address
     this.peer = arrival.peer
     this.account = arrival.account
@@ -101,6 +101,11 @@ export class Caller implements Arrival {
   /** The caller's rights as of the latest check. */
   get principal(): Principal {
     return this.#principal
+  }
+
+  /** Undefined if the client sent none, or a malformed one. Few requests need it, so it is checked only here. */
+  get host(): string | undefined {
+    return wellFormedHost(this.#claimedHost)
   }
 
   get ports(): Ports {
@@ -264,13 +269,23 @@ function subjectOf({ identity }: Principal): string | undefined {
   return 'subject' in identity ? identity.subject : undefined
 }
 
+const HOST_AND_PORT = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i
+
+/**
+ * The text, if it is a host name or an IP address with an optional port. Responses repeat the host in commands, which
+ * people paste into a shell.
+ */
+export function wellFormedHost(text = ''): string | undefined {
+  return HOST_AND_PORT.test(text) ? text : undefined
+}
+
 /**
  * The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. A client
  * that came through the proxy of the public URL needs its path too.
  */
 export function hintUrl({ ports: { cluster }, host }: Pick<Caller, 'ports' | 'host'>): string {
-  const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl
+  const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl ?? 'http://localhost'
   const isPublic =
-    publicUrl?.startsWith('https:') === true || publicUrl?.startsWith(`http://${host}/`) === true
+    host === undefined || publicUrl.startsWith('https:') || publicUrl.startsWith(`http://${host}/`)
   return isPublic ? publicUrl : `http://${host}`
 }

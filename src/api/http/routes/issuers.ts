@@ -260,7 +260,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const servers = issuers.filter(({ jwks, issuer }) => jwks === undefined && URL.canParse(issuer))
       return c.json(
         {
-          resource: resourceUrl(c.env.ports, c.env.host),
+          resource: resourceUrl(c.env),
           authorization_servers: servers.length === 0 ? undefined : servers.map(({ issuer }) => issuer),
           bearer_methods_supported: ['header'],
         },

@@ -45,7 +45,7 @@ export class RequestContext extends Caller {
     super(service, {
       requestId: newRequestId(),
       path,
-      host: request.headers.host ?? 'localhost',
+      host: request.headers.host,
       address: addresses.of(request),
       peer: addresses.peerOf(request),
       account,

@@ -7,7 +7,6 @@ import { KEY_TEXT } from '../../../services/access/keys.ts'
 import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
 import type { Caller } from '../../service/caller.ts'
 import { admit, type Terms } from '../../service/gate.ts'
-import type { Ports } from '../../service/ports.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { withoutPort } from './client-address.ts'
 import { clientCertificateOf } from './client-certificate.ts'
@@ -88,11 +87,9 @@ export function rejectCredentialsInUrl({ url = '' }: IncomingMessage): void {
 /** RFC 9728. OAuth clients learn from it where to get a token. */
 export const RESOURCE_METADATA_PATH = '/.well-known/oauth-protected-resource'
 
-const HOST = /^[\w.:[\]-]{1,255}$/
-
 /** The URL at which the client reached this broker. Clients reject metadata that names another one. */
-export function resourceUrl({ cluster }: Ports, host = ''): string {
+export function resourceUrl({ ports: { cluster }, host }: Pick<Caller, 'ports' | 'host'>): string {
   const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl ?? 'http://localhost'
   const origin = `${publicUrl.startsWith('https:') ? 'https' : 'http'}://${host}`
-  return HOST.test(host) && !publicUrl.startsWith(`${origin}/`) ? origin : publicUrl
+  return host !== undefined && !publicUrl.startsWith(`${origin}/`) ? origin : publicUrl
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../base/errors.ts'
+import { wellFormedHost } from '../../service/caller.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 
 /** Responds to plain HTTP on a port that requires TLS. A redirect would hide that the request was readable on its way. */
@@ -16,7 +17,7 @@ export function refusePlaintext(
     'malformed-request',
     'This port requires TLS, but the request is plain HTTP.',
     {
-      hint: `Use ${scheme}://${headers.host ?? 'localhost'}${path} instead.${exposure}`,
+      hint: `Use ${scheme}://${wellFormedHost(headers.host) ?? 'localhost'}${path} instead.${exposure}`,
     },
   )
   const problem = toProblem(error, requestId, path)

@@ -40,10 +40,10 @@ export async function rejectRequest(
 }
 
 /** Points a rejected caller to the metadata, if the cluster accepts JWTs. */
-function withResourceMetadata(problem: Problem, { ports, host }: RequestContext): Problem {
+function withResourceMetadata(problem: Problem, context: RequestContext): Problem {
   if (problem.status !== 401 && problem.code !== 'forbidden') return problem
-  if (!ports.access.issuers().some(({ kind }) => kind === 'jwt')) return problem
-  return { ...problem, resourceMetadata: resourceUrl(ports, host) + RESOURCE_METADATA_PATH }
+  if (!context.ports.access.issuers().some(({ kind }) => kind === 'jwt')) return problem
+  return { ...problem, resourceMetadata: resourceUrl(context) + RESOURCE_METADATA_PATH }
 }
 
 /** Like `toProblem`, and counts the error. It logs an unexpected error, because its problem has no details. */

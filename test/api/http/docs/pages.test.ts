@@ -17,6 +17,11 @@ const PAGES = [
   ...ERROR_CODES.map((code) => `/problems/${code}`),
 ]
 
+/** Unlike `fetch`, it can send any Host header. */
+async function textAt(url: string, headers: Record<string, string>): Promise<string> {
+  return textOf(await new Promise<IncomingMessage>((resolve) => request(url, { headers }, resolve).end()))
+}
+
 describe('documentation pages', () => {
   test('exist as HTML, Markdown and JSON', async (t) => {
     const { api } = await openGateway(t, { console: 'off' })
@@ -110,20 +115,29 @@ describe('documentation pages', () => {
     assert.deepEqual([await sendsKey('getTopic'), await sendsKey('getOpenapiJson')], [true, false])
   })
 
-  test('escape the address, which a caller chooses', async (t) => {
-    const { url } = await openGateway(t)
-    const host = `"><b>$&{served}\\`
-    const get = async (accept: string) => {
-      const options = { headers: { host, accept } }
-      return textOf(
-        await new Promise<IncomingMessage>((resolve) =>
-          request(`${url}/docs/api/getTopic`, options, resolve).end(),
-        ),
-      )
-    }
-    assert.ok((await get('text/html')).includes(`http://&#34;&#62;&#60;b&#62;$&#38;{served}\\/v1/topics/`))
+  test('and hints repeat the Host header only if it is a host with an optional port', async (t) => {
+    const { url, ports } = await openGateway(t)
+    const { publicUrl } = ports.cluster.brokers()[0]!
+    const wellFormed = ['my_broker-1', 'localhost:81', '10.0.0.1:8080', '[::1]', '[::FFFF:10.0.0.1]:80']
+    const malformed = ['a;id', '$(id)', '`id`', "a'b", 'a b', 'a|b', 'a/b', 'a@b', 'a:1&', 'a:b', '[a-z]']
+    for (const host of [...wellFormed, ...malformed, 'a'.repeat(254)])
+      for (const path of ['/docs/api/getTopic', '/v1/topics/none', '/v1/topics/none/subscribe']) {
+        const text = await textAt(url + path, { host })
+        const expected = wellFormed.includes(host) ? host : new URL(publicUrl).host
+        assert.ok(text.includes(`://${expected}/v1/topics/`), `${host} at ${path}`)
+        assert.equal(text.includes(`://${host}/`), host === expected, `${host} at ${path}`)
+      }
+  })
+
+  test('escape the address', async (t) => {
+    const { url, ports } = await openGateway(t)
+    const publicUrl = `https://a/"><b>$&{served}\\`
+    const brokers = ports.cluster.brokers().map((broker) => ({ ...broker, publicUrl }))
+    ports.cluster.brokers = () => brokers
+    const get = (accept: string) => textAt(`${url}/docs/api/getTopic`, { accept })
+    assert.ok((await get('text/html')).includes(`https://a/&#34;&#62;&#60;b&#62;$&#38;{served}\\/v1/topics/`))
     const { examples } = JSON.parse(await get('application/json')) as { examples: { curl: string } }
-    assert.ok(examples.curl.includes(`http://${host}/v1/topics/`))
+    assert.ok(examples.curl.includes(`${publicUrl}/v1/topics/`))
   })
 
   test('are linked from the type of a problem', async (t) => {
