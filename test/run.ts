@@ -15,6 +15,7 @@ const SMOKE = 'system/smoke/'
 const START_ORDER = [
   'sim/core/sim',
   'sim/',
+  'system/browser/',
   'system/cluster/',
   'system/abuse/',
   'system/f',
@@ -24,7 +25,7 @@ const START_ORDER = [
   '',
 ]
 /** Loading and warming up the code takes longer than most tests, so the files of a folder share a process, except these. */
-const OWN_PROCESS = /^(?:sim|system)\/|\.solo\.test\.ts$/
+const OWN_PROCESS = /^sim\/|^system\/(?!browser\/)|\.solo\.test\.ts$/
 
 const { values: options, positionals } = parseArgs({
   options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },

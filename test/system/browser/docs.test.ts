@@ -9,7 +9,7 @@ const outcome = (page: Page, text: string) => page.locator('.outcome', { hasText
 
 test('the documentation in a browser', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t)).broker('1')
+  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const page = await openPage(t, browser, `${url}/docs`)
   const navigation = (of: Page) =>
     of.locator('.top nav a').evaluateAll((links) => links.map((link) => (link as unknown as URL).href))

@@ -9,13 +9,13 @@ import { startDev } from '../../support/dev-cluster.ts'
 import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
-// The brokers inherit this. With fewer shards, the drain is shorter.
-process.env['SYNOD_GROUP_SHARDS'] = '2'
-
 const GROUPS = '/v1/topics/orders/groups'
 
 test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
+  // The brokers inherit this. With fewer shards, the drain is shorter.
+  process.env['SYNOD_GROUP_SHARDS'] = '2'
+  t.after(() => delete process.env['SYNOD_GROUP_SHARDS'])
   const cluster = await startDev(t, { brokers: 4, args: ['--no-restart'] })
   const { url } = cluster.broker('1')
   await ask(url, 'PUT /v1/topics/orders', {})

@@ -17,7 +17,7 @@ async function logIn(page: Page, user: string): Promise<void> {
 
 test('the console logs in at an OpenID provider', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const cluster = await startSecured(t)
+  const cluster = await startSecured(t, { brokers: 1 })
   const { url } = cluster.broker('1')
   const provider = await startProvider(t, `${url}/console/login/corp`)
   provider.groups.set('ada', [...Array.from({ length: 199 }, () => randomUUID()), 'staff'])

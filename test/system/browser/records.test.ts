@@ -21,7 +21,7 @@ const untilText = (locator: Locator, pattern: RegExp) =>
 
 test('the records of a topic', WITH_BROWSER, async (t) => {
   const browser = await startBrowser(t)
-  const { url } = (await startDev(t)).broker('1')
+  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   await Promise.all([
     ask(url, 'PUT /v1/topics/flights', { partitions: 3 }),
     ask(url, 'PUT /v1/topics/odd', {}),

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { startDev } from '../../support/dev-cluster.ts'
 import {
   accessibilityFindings,
+  colorFindings,
   DESKTOP,
   layoutFindings,
   openPage,
@@ -28,11 +29,12 @@ const SCREENS = {
   access: '.empty',
   'learn/3': '.labels text',
 }
+/** A theme changes only colours, so the second look at each width checks only those. */
 const LOOKS = [
-  [DESKTOP, 'light'],
-  [DESKTOP, 'dark'],
-  [PHONE, 'dark'],
-  [PHONE, 'light'],
+  [DESKTOP, 'light', accessibilityFindings],
+  [DESKTOP, 'dark', colorFindings],
+  [PHONE, 'dark', accessibilityFindings],
+  [PHONE, 'light', colorFindings],
 ] as const
 /** The width of a desktop at 400 % zoom. */
 const ZOOMED = { width: 320, height: 256 }
@@ -48,11 +50,11 @@ test('every screen', WITH_BROWSER, async (t) => {
   for (const [path, selector] of Object.entries(SCREENS))
     await t.test(`/console/${path} is accessible in both themes, on a desktop and on a phone`, async () => {
       await page.goto(`${url}/console/${path}`)
-      for (const [viewport, colorScheme] of LOOKS) {
+      for (const [viewport, colorScheme, findings] of LOOKS) {
         await page.setViewportSize(viewport)
         await page.emulateMedia({ colorScheme })
         await page.locator(`main >> ${selector}`).first().waitFor({ state: 'attached' })
-        assert.deepEqual(await accessibilityFindings(page), [], `${viewport.width} px, ${colorScheme}`)
+        assert.deepEqual(await findings(page), [], `${viewport.width} px, ${colorScheme}`)
       }
       await page.setViewportSize(ZOOMED)
       assert.deepEqual(await layoutFindings(page), [], '400 %')

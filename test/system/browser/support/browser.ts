@@ -4,15 +4,35 @@ import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
 
-const findChromium = (): string | undefined =>
-  ['chromium', 'chromium-browser', 'google-chrome']
+const FULL_BROWSERS = ['chromium', 'chromium-browser', 'google-chrome']
+/** The headless shell has the same engine without the browser around it, which would be built again for each page. */
+const TEST_BROWSERS = ['chromium-headless-shell', ...FULL_BROWSERS]
+
+/** Root may not use the sandbox, and the pages are our own. The browser must contact only this machine. */
+const FLAGS = ['--no-sandbox', '--disable-background-networking', '--disable-component-update']
+/** These save CPU time, and change neither the layout nor what a page may do. */
+const LEAN_FLAGS = [
+  // Without a graphics card, Chromium would emulate one.
+  '--disable-gpu',
+  '--disable-software-rasterizer',
+  '--num-raster-threads=1',
+  // Fewer processes start, and they exchange fewer messages.
+  '--in-process-gpu',
+  '--enable-features=NetworkServiceInProcess2',
+  '--disable-site-isolation-trials',
+  // A page closes before optimized code would pay off, and there is enough memory to collect garbage rarely.
+  '--js-flags=--max-opt=1 --min-semi-space-size=32 --single-threaded-gc',
+]
+
+const findProgram = (names: readonly string[]): string | undefined =>
+  names
     .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
     .find((path) => existsSync(path))
 
 /** Options for `test`. Without Chromium the test is skipped, except in CI, where it fails. */
 export const WITH_BROWSER = {
   skip:
-    findChromium() === undefined &&
+    findProgram(TEST_BROWSERS) === undefined &&
     process.env['NEEDS_BROWSER'] === undefined &&
     'Chromium is not installed.',
 }
@@ -20,20 +40,23 @@ export const WITH_BROWSER = {
 export const DESKTOP = { width: 1440, height: 900 }
 export const PHONE = { width: 390, height: 844 }
 
-/** Headless, and without background networking, so that it contacts only this machine. */
+function launch(names: readonly string[], args: string[]): Promise<Browser> {
+  const executablePath = findProgram(names)
+  assert.ok(
+    executablePath !== undefined,
+    `Chromium is not installed. On Debian: apt-get install ${names[0]}.`,
+  )
+  return chromium.launch({ executablePath, args })
+}
+
+/** A headless browser that otherwise works like a user's, for measurements and pictures. */
 export function launchBrowser(): Promise<Browser> {
-  const executablePath = findChromium()
-  assert.ok(executablePath !== undefined, 'Chromium is not installed. On Debian: apt-get install chromium.')
-  return chromium.launch({
-    executablePath,
-    // Root may not use the sandbox, and the pages are our own.
-    args: ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
-  })
+  return launch(FULL_BROWSERS, FLAGS)
 }
 
 /** Call this before starting brokers, so that the browser closes first. */
 export async function startBrowser(t: TestContext): Promise<Browser> {
-  const browser = await launchBrowser()
+  const browser = await launch(TEST_BROWSERS, [...FLAGS, ...LEAN_FLAGS])
   t.after(() => browser.close())
   return browser
 }
@@ -77,14 +100,23 @@ export async function openPage(
 
 /** The findings of axe for WCAG 2.2 AA and its best practices, and those of `layoutFindings`. */
 export async function accessibilityFindings(page: Page): Promise<string[]> {
+  const findings = await axeFindings(page, { rules: { 'target-size': { enabled: true } } })
+  return [...findings, ...(await layoutFindings(page))]
+}
+
+/** The findings of the only rules whose result depends on the theme. */
+export function colorFindings(page: Page): Promise<string[]> {
+  return axeFindings(page, { runOnly: ['color-contrast', 'link-in-text-block'] })
+}
+
+async function axeFindings(page: Page, options: object): Promise<string[]> {
   if (await page.evaluate<boolean>('typeof axe === "undefined"'))
     await page.evaluate(readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8'))
-  const findings = await page.evaluate<string[]>(`(async () => {
+  return page.evaluate<string[]>(`(async () => {
     await Promise.allSettled(document.querySelector('dialog')?.getAnimations().map(({ finished }) => finished) ?? [])
-    const { violations } = await axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })
+    const { violations } = await axe.run({ preload: false, resultTypes: ['violations'], ...${JSON.stringify(options)} })
     return violations.flatMap(({ id, nodes }) => nodes.slice(0, 3).map((node) => id + ': ' + node.html.slice(0, 120) + ' ' + node.failureSummary))
   })()`)
-  return [...findings, ...(await layoutFindings(page))]
 }
 
 /** Whether the page scrolls sideways. It waits two frames, because pictures follow a new width one frame late. */
