@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import type { TestContext } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { DevCluster } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
 
@@ -28,22 +29,25 @@ export class LoadProducer {
   readonly #topic: string
   readonly #name: string
   readonly #form: 'key' | 'sequence'
+  readonly #pauseMs: number
   readonly #done: Promise<void>
   #isStopping = false
   #isAbandoned = false
   #turn = 0
 
-  /** `form` selects deduplication by idempotency key or by sequence number. */
+  /** `form` selects deduplication by idempotency key or by sequence number. `pauseMs` passes between two values. */
   constructor(options: {
     urls: () => readonly string[]
     topic: string
     name: string
     form?: 'key' | 'sequence'
+    pauseMs?: number
   }) {
     this.#urls = options.urls
     this.#topic = options.topic
     this.#name = options.name
     this.#form = options.form ?? 'key'
+    this.#pauseMs = options.pauseMs ?? 0
     this.#done = this.#run()
   }
 
@@ -73,6 +77,7 @@ export class LoadProducer {
       const nowMs = performance.now()
       this.longestGapMs = Math.max(this.longestGapMs, nowMs - lastMs)
       lastMs = nowMs
+      if (this.#pauseMs > 0) await sleep(this.#pauseMs)
     }
   }
 
@@ -102,7 +107,7 @@ export class LoadProducer {
         if (!(error instanceof TypeError) && !(error instanceof DOMException)) throw error
       }
       this.#turn++
-      await new Promise((done) => setTimeout(done, 10))
+      await sleep(10)
     }
   }
 }
@@ -120,11 +125,19 @@ export function acknowledgedMore(producers: readonly LoadProducer[], count: numb
   return acknowledgedBeyond(producers, producers.flatMap(({ acknowledged }) => acknowledged).length + count)
 }
 
-/** Starts one producer per form on the topic 'orders'. They end with the test, even if it fails. */
-export function startProducers(t: TestContext, cluster: DevCluster, forms: readonly ('key' | 'sequence')[]) {
+/**
+ * Starts one producer per form on the topic 'orders'. They end with the test, even if it fails. Without a pause, they would take
+ * the CPU from the restarts and moves that the test waits for.
+ */
+export function startProducers(
+  t: TestContext,
+  cluster: DevCluster,
+  forms: readonly ('key' | 'sequence')[],
+  pauseMs = 30,
+) {
   const urls = () => cluster.brokers().map(({ url }) => url)
   const producers = forms.map(
-    (form, at) => new LoadProducer({ urls, topic: 'orders', name: 'abcde'[at]!, form }),
+    (form, at) => new LoadProducer({ urls, topic: 'orders', name: 'abcde'[at]!, form, pauseMs }),
   )
   t.after(() => producers.forEach((producer) => producer.abandon()))
   return producers

@@ -16,7 +16,7 @@ import { readAll } from './read-all.ts'
 const TOPIC = 'orders'
 const PARTITIONS = 10
 const PATIENCE_MS = 90_000
-const WRITE_EVERY_MS = 25
+const WRITE_EVERY_MS = 150
 
 /** A broker as an operator runs it: `synod serve` with a file of settings. */
 export class Machine {

@@ -27,7 +27,7 @@ async function runAndCollect(seed: number) {
   return report
 }
 
-testSeeds(runAndCollect, 1, 500)
+testSeeds(runAndCollect, 1_000)
 
 test(
   'the first seeds inject every kind of fault and absence, and store records',

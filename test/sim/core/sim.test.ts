@@ -3,4 +3,4 @@ import { runSeed } from './world.ts'
 
 testDeterminism(runSeed)
 testRegressionSeeds(runSeed, 'test/sim/core/seeds.txt')
-testSeeds(runSeed, 1, 2_000)
+testSeeds(runSeed, 2_000)

@@ -21,7 +21,7 @@ async function runAndCollect(seed: number) {
   return report
 }
 
-testSeeds(runAndCollect, 1, SEED_COUNT)
+testSeeds(runAndCollect, SEED_COUNT)
 testRegressionSeeds(runGroups, 'test/sim/groups/seeds.txt')
 testDeterminism(runGroups, 1)
 

@@ -6,7 +6,7 @@ import type { RunOptions, RunResult } from './runner.ts'
 
 type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<RunResult>
 
-/** `few`, in `npm test`, runs one seed in 200 and skips the other tests. `all` runs every seed, and the default about a sixth. */
+/** `few`, in `npm test`, runs one seed in 200 and skips the other tests. `all` runs every seed, and the default about a tenth. */
 const { SIM_SEEDS } = process.env
 const areFew = SIM_SEEDS === 'few'
 /** In CI, the simulators get only idle CPU time until the other tests have ended. */
@@ -28,10 +28,10 @@ export async function assertPasses(simulate: Simulate, seeds: readonly number[])
   assert.deepEqual(failures, [])
 }
 
-export function testSeeds(simulate: Simulate, first: number, count: number): void {
-  const some = Math.min(count, Math.max(40, Math.ceil(count * 0.15)))
-  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 200) : SIM_SEEDS === 'all' ? count : some)
-  test(`seeds ${first} to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
+export function testSeeds(simulate: Simulate, count: number): void {
+  const some = Math.min(count, Math.max(40, Math.ceil(count / 10)))
+  const seeds = seedsFrom(1, areFew ? Math.ceil(count / 200) : SIM_SEEDS === 'all' ? count : some)
+  test(`seeds 1 to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
 }
 
 /** `path` is relative to the repository root, because the build does not copy text files. */

@@ -181,7 +181,7 @@ test('Keeps serving when one disk is full, and the broker rejoins when it has sp
       const topic = await topicLedElsewhere(url, '2')
       const { pid } = cluster.broker('2')
       const producers = ['a', 'b'].map(
-        (name) => new LoadProducer({ urls: () => [url, cluster.broker('3').url], topic, name }),
+        (name) => new LoadProducer({ urls: () => [url, cluster.broker('3').url], topic, name, pauseMs: 20 }),
       )
       await acknowledgedBeyond(producers, 50)
       disk.fill(0)

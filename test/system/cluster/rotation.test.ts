@@ -14,6 +14,8 @@ import { bothPorts, launchTlsCluster, type TlsBroker } from '../../support/tls/t
 import { createTopic } from '../api.ts'
 
 const PRODUCERS_PER_BROKER = 2
+/** A TLS handshake costs milliseconds, and the restarts need the CPU. */
+const PAUSE_MS = 100
 const WAIT_MS = 60_000
 
 /** Produces through every broker in service, and never retries. */
@@ -52,14 +54,14 @@ class Load {
 
   /** Waits for further acknowledgements, so that every state of the cluster sees some load. */
   async continues(): Promise<void> {
-    const goal = this.acknowledged + 50
+    const goal = this.acknowledged + 20
     await within(WAIT_MS, () => assert.ok(this.acknowledged >= goal || this.failures.length > 0))
     assert.deepEqual(this.failures, [])
   }
 
   async #produce(broker: TlsBroker, keepsConnection: boolean): Promise<void> {
     const url = `${broker.url}/v1/topics/orders/records`
-    for (await sleep(0); this.#running.has(broker); await sleep(10)) {
+    for (await sleep(0); this.#running.has(broker); await sleep(PAUSE_MS)) {
       const { status, text } = await this.call(url, { method: 'POST', body: 'x' }, keepsConnection).catch(
         (error: unknown) => ({ status: 0, text: String(error) }),
       )

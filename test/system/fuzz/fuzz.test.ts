@@ -1,4 +1,5 @@
 import { test } from 'node:test'
+import { pauseAsyncHooks } from '../../support/async-hooks.ts'
 import { TARGETS } from './targets.ts'
 
 /** A fixed seed keeps unrelated changes from failing this test. `npm run stress -- fuzz` explores other seeds. */
@@ -6,6 +7,7 @@ const SEED = 20_261_122
 
 for (const target of TARGETS) {
   test(`fuzzing finds nothing: ${target.name}`, async (t) => {
+    t.after(pauseAsyncHooks())
     await target.run({ cases: target.boundedCases, seed: SEED, scope: t })
   })
 }

@@ -12,7 +12,7 @@ test('Loses, repeats and reorders nothing when the leader is killed in the middl
   const cluster = await startDev(t)
   const url = cluster.brokers()[0]!.url
   await createTopic(url, 'orders', { partitions: PARTITIONS })
-  const producers = startProducers(t, cluster, ['key', 'key', 'key', 'sequence', 'sequence'])
+  const producers = startProducers(t, cluster, ['key', 'key', 'key', 'sequence', 'sequence'], 0)
   await acknowledgedBeyond(producers, 100)
   const leader = await busiestLeader(url, 'orders')
   cluster.kill(leader)
@@ -32,7 +32,7 @@ test('Keeps everything that was acknowledged when all brokers are killed at once
   const first = await startDev(t, { args: ['--no-restart'] })
   const url = first.brokers()[0]!.url
   await call(url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
-  const producers = startProducers(t, first, ['key', 'key', 'key', 'sequence', 'sequence'])
+  const producers = startProducers(t, first, ['key', 'key', 'key', 'sequence', 'sequence'], 0)
   await acknowledgedBeyond(producers, 200)
   await first.killAll()
   const receipts = producers.flatMap((producer) => [...producer.acknowledged])
