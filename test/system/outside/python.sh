@@ -11,7 +11,7 @@ fi
 if ! cmp -s "$requirements" "$folder/installed.txt"; then
   rm -rf "$folder"
   python3 -m venv "$folder"
-  "$folder/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --requirement "$requirements" >&2 || {
+  "$folder/bin/python" -m pip install --quiet --disable-pip-version-check --no-compile --no-deps --requirement "$requirements" >&2 || {
     echo 'pip could not install its packages; its messages are above. Check the network and try again.'
     exit 69
   }

@@ -2,12 +2,11 @@ import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync }
 import { dirname, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
-import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { printed, start, type Started } from './processes.ts'
-import { nodeProgram, requireRoot } from './tools.ts'
+import { nodeProgram, npmTarball, requireRoot } from './tools.ts'
 
 export interface Mount {
   readonly source: string
@@ -38,7 +37,7 @@ export const USER_ID = 10_001
 export function standInImage(t: TestContext): Image {
   const root = join(tempDir(t), 'root')
   mkdirSync(join(root, 'opt/bin'), { recursive: true })
-  runProgram('tar', ['-xzf', buildNpmPackage(tempDir(t)), '-C', join(root, 'opt')])
+  runProgram('tar', ['-xzf', npmTarball(), '-C', join(root, 'opt')])
   symlinkSync('/opt/package/dist/synod/main.js', join(root, 'opt/bin/synod'))
   cpSync(nodeProgram(NODE_VERSION), join(root, 'opt/bin/node'))
   const system = ['/usr', '/bin', '/lib', '/lib64'].filter((path) =>

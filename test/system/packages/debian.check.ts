@@ -4,12 +4,11 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
-import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, printed, start } from './processes.ts'
-import { check } from './tools.ts'
+import { check, npmTarball } from './tools.ts'
 
 /** On systemd's scale, 100 is a service without any protection. */
 const EXPOSURE_MAX = 15
@@ -17,7 +16,7 @@ const EXPOSURE_MAX = 15
 check('the unpacked .deb runs a broker on its own Node, with its own settings', async (t) => {
   const dpkgDeb = installedProgram('dpkg-deb')
   const out = tempDir(t)
-  const deb = buildDebianPackage(buildNpmPackage(out), out, {
+  const deb = buildDebianPackage(npmTarball(), out, {
     architecture: THIS_ARCHITECTURE,
     compression: 'none',
   })

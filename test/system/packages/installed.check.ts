@@ -3,7 +3,6 @@ import { cpSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { NODE_VERSION, THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
-import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../../support/eventually.ts'
@@ -12,14 +11,14 @@ import { checkComposeProject } from './compose-project.ts'
 import { USER_ID } from './containers.ts'
 import { bootDebian, freshDebian } from './debian-machine.ts'
 import { outputOf, PATIENCE_MS, start } from './processes.ts'
-import { check, nodeProgram } from './tools.ts'
+import { check, nodeProgram, npmTarball } from './tools.ts'
 
 check(
   'the .deb installs on Debian, runs under systemd, survives an upgrade and keeps the data when purged',
   async (t) => {
     const root = await freshDebian(t)
     const out = tempDir(t)
-    const deb = buildDebianPackage(buildNpmPackage(out), out, {
+    const deb = buildDebianPackage(npmTarball(), out, {
       architecture: THIS_ARCHITECTURE,
       compression: 'none',
     })

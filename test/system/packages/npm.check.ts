@@ -4,21 +4,19 @@ import { readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
-import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { EXIT } from '../../../src/cli/process/errors.ts'
 import type { DevBroker } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
-import { check, nodeProgram } from './tools.ts'
+import { check, nodeProgram, npmTarball } from './tools.ts'
 
 const PACKED_BYTES_MAX = 3_000_000
 const FILES_MAX = 80
 
 test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {
-  const folder = tempDir(t)
-  const tarball = buildNpmPackage(folder)
+  const tarball = npmTarball()
   const files = runProgram('tar', ['-tzf', tarball]).split('\n')
   t.diagnostic(`${files.length} files, ${statSync(tarball).size} bytes`)
   assert.ok(files.length <= FILES_MAX && statSync(tarball).size < PACKED_BYTES_MAX)
@@ -56,7 +54,7 @@ for (const [version, stop] of [
   [NODE_VERSION, 'Ctrl-C'],
 ] as const) {
   check(`on Node ${version}, npx synod dev stores a record, and ${stop} stops all brokers`, async (t) => {
-    const tarball = buildNpmPackage(tempDir(t))
+    const tarball = npmTarball()
     const node = nodeProgram(version)
     const cwd = tempDir(t)
     // Offline and with an empty cache, npm can use nothing but the tarball.

@@ -5,7 +5,6 @@ import type { TestContext } from 'node:test'
 import { chromium } from 'playwright-core'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
-import { buildNpmPackage } from '../../../packaging/npm-package.ts'
 import { snippetsOf } from '../../docs/snippets.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
@@ -13,7 +12,7 @@ import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { Containers, standInImage } from './containers.ts'
 import { bootDebian, freshDebian, type Machine } from './debian-machine.ts'
-import { check } from './tools.ts'
+import { check, npmTarball } from './tools.ts'
 
 const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 const LAPTOP = 'laptop'
@@ -47,7 +46,7 @@ async function withMachines(t: TestContext, body: (laptop: Laptop) => Promise<vo
   )
   const [home, tools, out] = [tempDir(t), tempDir(t), tempDir(t)]
   const options = { architecture: THIS_ARCHITECTURE, compression: 'none' } as const
-  cpSync(buildDebianPackage(buildNpmPackage(out), out, options), join(home, 'synod.deb'))
+  cpSync(buildDebianPackage(npmTarball(), out, options), join(home, 'synod.deb'))
   const tool = (name: string, script: string): string => {
     writeFileSync(join(tools, name), `#!/bin/sh -e\n${script}\n`, { mode: 0o755 })
     return join(tools, name)

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -13,6 +14,11 @@ export function check(name: string, body: (t: TestContext) => void | Promise<voi
       t.skip(`NOT RUN. ${error.message}`)
     }
   })
+}
+
+/** The path of the tarball, which main.ts packs once for all checks. */
+export function npmTarball(): string {
+  return process.env['NPM_TARBALL'] ?? assert.fail('Run this check with `npm run stress -- packages`.')
 }
 
 /** The path of hadolint or kubernetes-validate. */
