@@ -34,7 +34,7 @@ const SILENCE_MS = 180_000
 const PARTS = ['checks', 'script', 'groups', 'access', 'examples'] as const
 
 type Subject = Language | 'examples'
-/** Runs cases against brokers of its own, whose data is in the folder. */
+/** Runs the cases of one language against brokers of its own, whose data is in the folder. */
 type Suite = (
   program: string,
   folder: string,
@@ -65,6 +65,7 @@ const languages = LANGUAGES.filter((language) => positionals.length === 0 || pos
 const named = PARTS.filter((part) => options[part])
 const parts: readonly (typeof PARTS)[number][] =
   named.length > 0 ? named : options.only === undefined ? PARTS : ['groups', 'access']
+const only = new RegExp(options.only ?? '')
 
 const results = new Map<Subject, CaseResult[]>()
 const skipped = new Map<Subject, string>()
@@ -74,6 +75,10 @@ function report(subject: Subject, result: CaseResult): void {
   const outcome = result.isPassed ? `passed (${Math.round(result.tookMs)} ms)` : `FAILED: ${result.detail}`
   console.log(`${subject.padEnd(12)}${result.name.padEnd(20)}${outcome}`)
 }
+
+/** Installers need NODE_EXTRA_CA_CERTS. The cases stay on loopback, and Node 20 starts twice as fast without it. */
+const installerEnv = { NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] }
+delete process.env['NODE_EXTRA_CA_CERTS']
 
 /** Reports a command like a case. Returns whether it has succeeded. */
 async function step(
@@ -109,21 +114,15 @@ const runScriptCases: Suite = async (program, folder, onCase) => {
   }
 }
 
-/** Leases and tokens in the cases last only seconds, so a busy machine can fail one. It then gets one attempt on a quiet machine. */
-const secondAttempts: (() => Promise<void>)[] = []
-
-/** The brokers' logs are kept if a case has failed. */
-async function runSuite(language: Language, suite: Suite, again?: string): Promise<void> {
+/** Gives `run` a folder for its brokers, which is kept if a case has failed. */
+async function inFolder(run: (folder: string, onCase: typeof report) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
   let hasFailed = false
-  const onCase = (result: CaseResult): void => {
+  await run(folder, (subject, result) => {
     hasFailed ||= !result.isPassed
-    if (result.isPassed || again !== undefined || suite === runScriptCases) return report(language, result)
-    console.log(`${language.padEnd(12)}${result.name.padEnd(20)}will run again, alone: ${result.detail}`)
-    secondAttempts.push(() => runSuite(language, suite, `^${result.name}$`))
-  }
-  await suite(scriptOf(language, 'conformance/run'), folder, onCase, new RegExp(again ?? options.only ?? ''))
-  if (hasFailed) console.log(`${language.padEnd(12)}The brokers' logs and data are in ${folder}.`)
+    report(subject, result)
+  })
+  if (hasFailed) console.log(`The brokers' logs and data are in ${folder}.`)
   else rmSync(folder, { recursive: true, force: true })
 }
 
@@ -133,23 +132,39 @@ for (const language of languages) {
   const earlier = Promise.all(builds.values())
   builds.set(
     language,
-    earlier.then(() => step(language, 'build', 'sh', [scriptOf(language, 'conformance/prepare')])),
+    earlier.then(() =>
+      step(language, 'build', 'sh', [scriptOf(language, 'conformance/prepare')], installerEnv),
+    ),
   )
 }
 
+async function* builtLanguages(): AsyncGenerator<Language> {
+  for (const [language, isBuilt] of builds) if (await isBuilt) yield language
+}
+
 async function runSuites(suites: Partial<Record<(typeof PARTS)[number], Suite>>): Promise<void> {
-  for (const [language, isBuilt] of builds) {
-    if (!(await isBuilt)) continue
-    for (let round = 0; round < repeats; round++)
-      for (const suite of parts.flatMap((part) => suites[part] ?? [])) await runSuite(language, suite)
-  }
+  for await (const language of builtLanguages())
+    for (const suite of parts.flatMap((part) => suites[part] ?? []))
+      await inFolder((folder, onCase) =>
+        suite(scriptOf(language, 'conformance/run'), folder, (result) => onCase(language, result), only),
+      )
+}
+
+async function runGroups(): Promise<void> {
+  if (parts.includes('groups'))
+    await inFolder((folder, onCase) => runGroupCases(builtLanguages(), folder, onCase, only))
+}
+
+async function repeat(run: () => Promise<void>): Promise<void> {
+  for (let round = 0; round < repeats; round++) await run()
 }
 
 async function runCommands(): Promise<void> {
   const isBuilt = await Promise.all(builds.values())
   const built = languages.filter((_, index) => isBuilt[index])
   if (parts.includes('checks'))
-    for (const language of built) await step(language, 'checks', 'sh', [scriptOf(language, 'check')])
+    for (const language of built)
+      await step(language, 'checks', 'sh', [scriptOf(language, 'check')], installerEnv)
   if (!parts.includes('examples') || built.length === 0) return
   const tests = {
     programs: '../system/examples/examples.test.js',
@@ -167,13 +182,12 @@ process.setMaxListeners(100)
 // Run the exit handlers on a signal too, so that no broker or script outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
-// The cases mostly wait and the commands mostly compute, so these three fill two cores and take about equally long.
+// The cases mostly wait, so they run side by side. The commands get the CPU time that is left.
 await Promise.all([
-  runSuites({ groups: runGroupCases }),
-  runSuites({ script: runScriptCases, access: runAccessCases }),
+  repeat(runGroups),
+  repeat(() => runSuites({ script: runScriptCases, access: runAccessCases })),
   runCommands(),
 ])
-for (const attempt of secondAttempts) await attempt()
 
 console.log('')
 for (const [subject, sentence] of skipped) console.log(`${subject.padEnd(12)}not run: ${sentence}`)

@@ -10,11 +10,11 @@ import { startDev } from '../support/dev-cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 
-const PYTHON = resolve('clients/python/.cache/conformance/bin/python')
+const PYTHON = resolve('clients/python/.cache/venv/bin/python')
 const PATIENCE = { timeoutMs: 60_000 }
 
 function startPython(t: TestContext, cwd: string, args: readonly string[]) {
-  const child = spawn(PYTHON, ['-Bu', ...args], { cwd })
+  const child = spawn(PYTHON, ['-u', ...args], { cwd })
   t.after(() => child.kill('SIGKILL'))
   let output = ''
   for (const stream of [child.stdout, child.stderr])

@@ -5,4 +5,7 @@ cd "$(dirname "$0")/.."
 sh ../toolchain.sh java
 rm -rf .cache
 mvn -B -q package -DskipTests dependency:copy-dependencies -DoutputDirectory=.cache
-cp -R target/synod-client-*.jar target/test-classes .cache
+cp target/synod-client-*.jar .cache
+jar --create --file .cache/conformance.jar -C target/test-classes .
+# The cases start more than a hundred JVMs, which map this archive instead of loading and verifying each class.
+java @.mvn/jvm.config -Xlog:disable -XX:ArchiveClassesAtExit=.cache/classes.jsa -cp "$PWD/.cache/*" --source 17 tools/WarmUp.java

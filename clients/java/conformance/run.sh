@@ -1,9 +1,10 @@
 #!/bin/sh
-built=$(dirname "$0")/../.cache
+client="$(cd "$(dirname "$0")/.." && pwd)"
 if [ "$1" = program ]; then
   set -- --source 17 "$2"
 else
   set -- dev.synod.conformance.Main "$@"
 fi
-# These options shorten the start, because the group cases run many short-lived workers.
-exec java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$built/test-classes:$built/*" "$@"
+# The JVM's own warnings would otherwise go to standard output, which the runner reads.
+exec java @"$client/.mvn/jvm.config" -Xlog:disable -Xlog:all=warning:stderr -XX:SharedArchiveFile="$client/.cache/classes.jsa" \
+  -cp "$client/.cache/*" "$@"

@@ -11,4 +11,4 @@ program)
   shift 2
   ;;
 esac
-PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1 exec "$here/../.cache/conformance/bin/python" "$program" "$@"
+PYTHONUNBUFFERED=1 exec "$here/../.cache/venv/bin/python" "$program" "$@"

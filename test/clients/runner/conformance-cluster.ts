@@ -17,7 +17,9 @@ export class ConformanceCluster implements Deeds {
     folder: string,
     flags: Readonly<Record<string, string>> = {},
   ): Promise<ConformanceCluster> {
-    const cluster = new ConformanceCluster(await ChaosCluster.start({ folder, brokers: 3, flags }))
+    const cluster = new ConformanceCluster(
+      await ChaosCluster.start({ folder, brokers: 3, flags, isDirect: true }),
+    )
     await cluster.#ready()
     return cluster
   }

@@ -5,6 +5,7 @@ import * as failures from './group-failure-cases.ts'
 import * as handlers from './group-handler-cases.ts'
 import * as members from './group-member-cases.ts'
 import { GroupScene, type GroupCase } from './group-scene.ts'
+import type { Language } from './languages.ts'
 import { projection } from './projection-case.ts'
 
 /** Without a mode, a case runs in both. */
@@ -46,34 +47,44 @@ const CASES: readonly Entry[] = [
 ]
 const AT_ONCE = 5
 
-/** Runs those group cases of clients/CONFORMANCE.md whose names match, against brokers of their own. */
+/**
+ * Runs those group cases of clients/CONFORMANCE.md whose names match, for one language after the other. The languages share a
+ * cluster, because new brokers would spend much of their time on compiling their code.
+ */
 export async function runGroupCases(
-  program: string,
+  languages: AsyncIterable<Language>,
   folder: string,
-  onCase: (result: CaseResult) => void,
+  onCase: (language: Language, result: CaseResult) => void,
   only: RegExp,
 ): Promise<void> {
   const cluster = await ConformanceCluster.start(folder)
-  const casesOf = (entries: readonly Entry[]) =>
-    entries
+  const run = (language: Language, entries: readonly Entry[]): Promise<void> => {
+    const cases = entries
       .filter(([name]) => only.test(name))
       .map(([name, groupCase, mode]) => ({
         name,
         async run() {
           const scenes = (mode === undefined ? GROUP_MODES : [mode]).map(
-            (each) => new GroupScene(program, cluster.urls, name, each),
+            (each) => new GroupScene(language, cluster.urls, name, each),
           )
           return (await Promise.all(scenes.map((scene) => failureOf(groupCase, scene)))).join('')
         },
       }))
-  // These stop brokers, so each needs the cluster for itself.
-  const outages: Entry[] = [
-    ['group-outage', failures.outage(cluster)],
-    ['group-failover', failures.failover(cluster)],
-  ]
+    return runCases(cases, AT_ONCE, (result) => onCase(language, result))
+  }
   try {
-    await runCases(casesOf(CASES), AT_ONCE, onCase)
-    await runCases(casesOf(outages), 1, onCase)
+    const tested: Language[] = []
+    for await (const language of languages) {
+      tested.push(language)
+      await run(language, CASES)
+    }
+    // These stop brokers, so each needs the cluster for itself. All languages go through it together.
+    const sceneCount = tested.length * GROUP_MODES.length
+    const outages: Entry[] = [
+      ['group-outage', failures.outage(cluster, sceneCount)],
+      ['group-failover', failures.failover(cluster, sceneCount)],
+    ]
+    for (const outage of outages) await Promise.all(tested.map((language) => run(language, [outage])))
   } finally {
     await cluster.stop()
   }

@@ -1,7 +1,6 @@
 /** The group cases about leases, and about workers and brokers that fail. */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
-import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { within } from '../../support/eventually.ts'
 import type { ConformanceCluster } from './conformance-cluster.ts'
 import { SHORT_LEASE_MS, type GroupCase, type GroupScene } from './group-scene.ts'
@@ -106,22 +105,22 @@ export async function crash(scene: GroupScene): Promise<void> {
   assert.equal((await scene.parked())[0]!.offset, 0)
 }
 
-/** Calls `act` once the scenes of both modes have arrived, and resolves for both when it has ended. */
-function together(act: () => Promise<void> | void): (scene: GroupScene) => Promise<void> {
+/** Calls `act` once all scenes have arrived, and resolves for them when it has ended. */
+function together(sceneCount: number, act: () => Promise<void> | void): (scene: GroupScene) => Promise<void> {
   const ready = new Set<GroupScene>()
   let acting: Promise<void> | undefined
   return async (scene) => {
     ready.add(scene)
     await within(PATIENCE_MS, () =>
-      assert.equal(ready.size, GROUP_MODES.length, 'The other mode has not come this far.'),
+      assert.equal(ready.size, sceneCount, 'Another mode or language has not come this far.'),
     )
     await (acting ??= Promise.resolve(act()))
   }
 }
 
-export function outage(cluster: ConformanceCluster): GroupCase {
-  const begin = together(() => cluster.freezeMajority())
-  const end = together(() => cluster.thaw())
+export function outage(cluster: ConformanceCluster, sceneCount: number): GroupCase {
+  const begin = together(sceneCount, () => cluster.freezeMajority())
+  const end = together(sceneCount, () => cluster.thaw())
   return async (scene) => {
     await scene.create(8, 0, { leaseMs: SHORT_LEASE_MS })
     // The broker of one worker runs on without a majority. That of the other one is silent.
@@ -150,8 +149,8 @@ export function outage(cluster: ConformanceCluster): GroupCase {
   }
 }
 
-export function failover(cluster: ConformanceCluster): GroupCase {
-  const freeze = together(() => cluster.freezeFirst())
+export function failover(cluster: ConformanceCluster, sceneCount: number): GroupCase {
+  const freeze = together(sceneCount, () => cluster.freezeFirst())
   return async (scene) => {
     const ids = await scene.create(4, 10)
     const worker = scene.start('work')

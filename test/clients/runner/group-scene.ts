@@ -12,6 +12,7 @@ import type { GroupStatus } from '../../../src/services/groups/port/status.ts'
 import { within } from '../../support/eventually.ts'
 import { call, json } from '../../system/api.ts'
 import { GroupWorker, PATIENCE_MS } from './group-worker.ts'
+import { scriptOf, type Language } from './languages.ts'
 
 /** Longer than the runner waits, so that an expired lease cannot hide a missing ack or release. */
 const LONG_LEASE_MS = 120_000
@@ -40,18 +41,18 @@ export class GroupScene {
   readonly workers: GroupWorker[] = []
   /** Records that started while another handler had the same record or ordered partition. */
   readonly overlaps: string[] = []
-  readonly program: string
+  readonly language: Language
   readonly urls: readonly string[]
   readonly topic: string
   readonly #client: SynodClient
   readonly #servers: Server[] = []
 
-  constructor(program: string, urls: readonly string[], name: string, mode: GroupMode) {
+  constructor(language: Language, urls: readonly string[], name: string, mode: GroupMode) {
     this.mode = mode
     this.isQueue = mode === 'queue'
-    this.program = program
+    this.language = language
     this.urls = urls
-    this.topic = `${name}-${mode}`
+    this.topic = `${name}-${mode}-${language}`
     this.#client = createSynodClient(urls)
   }
 
@@ -80,7 +81,7 @@ export class GroupScene {
   start(style: Style, options: WorkerOptions = {}): GroupWorker {
     const { urls = this.urls, mode = this.mode, member, concurrency, blockMs, stopMs, from } = options
     const args = [
-      this.program,
+      scriptOf(this.language, 'conformance/run'),
       'worker',
       urls.join(','),
       this.topic,

@@ -21,7 +21,11 @@ export function scriptOf(
   return resolve('clients', language, `${script}.sh`)
 }
 
-/** Runs a command to its end. Its output is collected, because several commands run at once. */
+/**
+ * Runs a command to its end. Its output is collected, because several commands run at once. Its priority is low, so that a
+ * compiler does not delay the cases, whose leases and tokens last only seconds. A still lower one would starve the tests among
+ * the commands.
+ */
 export function execute(
   program: string,
   args: readonly string[],
@@ -29,8 +33,8 @@ export function execute(
 ): Promise<{ status: unknown; output: string }> {
   return new Promise((done) => {
     execFile(
-      program,
-      args,
+      'nice',
+      ['-n', '5', program, ...args],
       { env: { ...process.env, ...env }, maxBuffer: Infinity },
       (error, stdout, stderr) =>
         done({

@@ -3,18 +3,18 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { createSynodClient } from '../../../clients/typescript/src/client.ts'
 import { exampleFile } from '../../../console/docs/render/examples.ts'
 import { within } from '../../support/eventually.ts'
 import { call, json } from '../../system/api.ts'
 import type { GroupScene } from './group-scene.ts'
 import { PATIENCE_MS } from './group-worker.ts'
-import type { Language } from './languages.ts'
+import { scriptOf } from './languages.ts'
 
 /** Runs the projection of examples/. */
-export async function projection({ program, urls, topic }: GroupScene): Promise<void> {
-  const source = readFileSync(exampleFile(basename(join(program, '../..')) as Language, 'projection'), 'utf8')
+export async function projection({ language, urls, topic }: GroupScene): Promise<void> {
+  const source = readFileSync(exampleFile(language, 'projection'), 'utf8')
   const folder = mkdtempSync(join(tmpdir(), 'synod-projection-'))
   const local = source.replaceAll(/http:\/\/localhost:808(\d)/g, (_, index) => urls[Number(index)]!)
   writeFileSync(join(folder, 'source'), local.replaceAll(/(?<=['"])purchases(?=['"])/g, topic))
@@ -38,7 +38,7 @@ export async function projection({ program, urls, topic }: GroupScene): Promise<
   }
   /** Runs the program until the group has no lag and `lastLine` is printed, or without one until it fails. */
   const run = async (lastLine?: string): Promise<string> => {
-    const child = spawn('sh', [program, 'program', 'source'], {
+    const child = spawn('sh', [scriptOf(language, 'conformance/run'), 'program', 'source'], {
       cwd: folder,
       stdio: ['ignore', 'pipe', 'pipe'],
     })

@@ -42,6 +42,8 @@ export interface ChaosClusterOptions {
   readonly diskShim?: string | undefined
   /** TLS on both ports, and a key for all clients of this process. */
   readonly isSecure?: boolean
+  /** The brokers bypass the proxies, which saves CPU time. Network faults then have no effect. */
+  readonly isDirect?: boolean
   /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
 }
@@ -80,7 +82,7 @@ export class ChaosCluster {
   }
 
   private constructor(
-    { folder, brokers: count, diskShim, flags = {} }: ChaosClusterOptions,
+    { folder, brokers: count, diskShim, isDirect = false, flags = {} }: ChaosClusterOptions,
     ports: readonly number[],
     certificates: TestCertificates | undefined,
   ) {
@@ -91,7 +93,7 @@ export class ChaosCluster {
       key: readFileSync(certificates.keyFile, 'utf8'),
     }
     this.#network = new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1), tls })))
-    const seeds = ids.map((id) => `${id}=127.0.0.1:${port(id, 2)}`).join(',')
+    const seeds = ids.map((id) => `${id}=127.0.0.1:${port(id, isDirect ? 1 : 2)}`).join(',')
     this.#brokers = ids.map((id) => {
       const dataFolder = join(folder, `broker-${id}`)
       mkdirSync(dataFolder, { recursive: true })

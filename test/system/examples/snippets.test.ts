@@ -140,20 +140,24 @@ for (const language of TESTED_LANGUAGES)
     assert.equal(received[0]?.key, `Bearer ${KEY}`, failure ?? '')
   })
 
-test('the curl command of each operation sends its example', async (t) => {
-  const { url, received } = await startRecorder(t)
-  const folder = tempDir(t)
-  for (const operation of readApi().operations.filter(({ responses }) => !('101' in responses))) {
-    const call = { ...exampleCall(operation, url), needsKey: true }
-    await run('curl', curlOf(call), folder)
-    assert.deepEqual(received.splice(0), [
-      {
-        method: call.method,
-        url: urlOf(call),
-        key: `Bearer ${KEY}`,
-        type: call.headers?.['Content-Type'],
-        body: call.body ?? '',
-      },
-    ])
-  }
-})
+test(
+  'the curl command of each operation sends its example',
+  { skip: !TESTED_LANGUAGES.includes('curl') },
+  async (t) => {
+    const { url, received } = await startRecorder(t)
+    const folder = tempDir(t)
+    for (const operation of readApi().operations.filter(({ responses }) => !('101' in responses))) {
+      const call = { ...exampleCall(operation, url), needsKey: true }
+      await run('curl', curlOf(call), folder)
+      assert.deepEqual(received.splice(0), [
+        {
+          method: call.method,
+          url: urlOf(call),
+          key: `Bearer ${KEY}`,
+          type: call.headers?.['Content-Type'],
+          body: call.body ?? '',
+        },
+      ])
+    }
+  },
+)
