@@ -7,7 +7,8 @@ import { currentBroker, findBroker, HOME, isOffline, isVisible } from './connect
 /** The build fills this in. */
 declare const WORKER_PATH: string
 declare const trustedTypes:
-  { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } } | undefined
+  | { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } }
+  | undefined
 
 const WORKER_URL = HOME.url + WORKER_PATH
 /** The Content Security Policy accepts a script's URL only from a Trusted Types policy. */

@@ -139,7 +139,8 @@ function agentFor(connect: object): unknown {
     Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)),
   )
   const Agent = agents.find((agent) => agent !== undefined)?.constructor as
-    (new (options: object) => unknown) | undefined
+    | (new (options: object) => unknown)
+    | undefined
   if (Agent === undefined)
     throw new TypeError('The options `caFile` and `certFile` need the `fetch` of Node.')
   return new Agent({ connect })

@@ -111,7 +111,12 @@ export interface RowsWrite {
 
 /** After `transferring` or `reconfiguring`, the proposal can be retried as soon as the next leader is known. */
 export type RefusalReason =
-  'not-leader' | 'not-enough-in-sync' | 'full' | 'transferring' | 'reconfiguring' | 'stopping'
+  | 'not-leader'
+  | 'not-enough-in-sync'
+  | 'full'
+  | 'transferring'
+  | 'reconfiguring'
+  | 'stopping'
 
 /** `target-not-ready`: the target is out of sync, unreachable or draining, or its disk is stalled or nearly full. */
 export type TransferRefusal = 'not-leader' | 'under-way' | 'target-not-ready'
@@ -124,7 +129,12 @@ export type TransferRefusal = 'not-leader' | 'under-way' | 'target-not-ready'
  * - `invalid`: the voters are not one to seven distinct brokers and stores.
  */
 export type ReconfigureRefusal =
-  'not-leader' | 'outdated' | 'under-way' | 'learner-behind' | 'not-enough-in-sync' | 'invalid'
+  | 'not-leader'
+  | 'outdated'
+  | 'under-way'
+  | 'learner-behind'
+  | 'not-enough-in-sync'
+  | 'invalid'
 
 /** What the host must do, in order. Safety depends on the duties H1 to H5 in docs/protocol.md#effects. */
 export type Effect =

@@ -111,7 +111,8 @@ export interface Leadership {
   commitTimes: CommitTime[]
   /** The entries of the latest Accept, reused for other followers at the same position. */
   lastBatch:
-    { readonly after: number; readonly entries: readonly Entry[]; readonly bytes: number } | undefined
+    | { readonly after: number; readonly entries: readonly Entry[]; readonly bytes: number }
+    | undefined
   readonly reads: Reads
   /** Proposals are rejected while this is set. */
   transfer: Transfer | undefined

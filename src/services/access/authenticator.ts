@@ -26,7 +26,8 @@ export interface PresentedCredentials {
   readonly address: string
   /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
   readonly ticket?:
-    { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean } | undefined
+    | { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean }
+    | undefined
   /** The login cookie, if it counts for this request. */
   readonly login?: string | undefined
   /** A proxy says that it relays the request for another machine. */

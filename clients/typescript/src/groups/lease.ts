@@ -90,7 +90,8 @@ export class Lease {
   readonly receivedAtMs: number
   /** The produces `from` this record, by topic. */
   outputs:
-    Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }> | undefined
+    | Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }>
+    | undefined
   outcome: Outcome | undefined
   isAborted = false
   /** In ordered mode: an earlier record of the partition is not done. */

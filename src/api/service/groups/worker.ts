@@ -72,7 +72,8 @@ export interface FencedPartition {
 /** What a worker reports: `positions` and `release` in ordered mode, `delivery`, `done` and `released` in a queue. */
 export interface WorkerAck {
   readonly failed?:
-    readonly (RecordId & Failure & FencedPartition & { readonly isReleased?: boolean })[] | undefined
+    | readonly (RecordId & Failure & FencedPartition & { readonly isReleased?: boolean })[]
+    | undefined
   readonly positions?: readonly (FencedPartition & { readonly nextOffset: number })[] | undefined
   readonly release?: readonly FencedPartition[] | undefined
   readonly delivery?: string | undefined

@@ -41,7 +41,14 @@ import {
  * - `closed`: this broker closed it.
  */
 export type SessionEndKind =
-  'refused' | 'unreachable' | 'rejected' | 'duplicate' | 'forged' | 'malformed' | 'lost' | 'closed'
+  | 'refused'
+  | 'unreachable'
+  | 'rejected'
+  | 'duplicate'
+  | 'forged'
+  | 'malformed'
+  | 'lost'
+  | 'closed'
 
 export interface SessionEnd {
   readonly kind: SessionEndKind

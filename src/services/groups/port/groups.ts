@@ -85,7 +85,8 @@ export interface GroupQuery {
   readonly sort?: 'name' | 'state' | undefined
   /** With `sort: state`, it must have a `state`. */
   readonly after:
-    { readonly topic: string; readonly name: string; readonly state?: GroupState | undefined } | undefined
+    | { readonly topic: string; readonly name: string; readonly state?: GroupState | undefined }
+    | undefined
   readonly limit: number
 }
 

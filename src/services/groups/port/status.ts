@@ -72,7 +72,8 @@ export interface GroupSummary {
   readonly parked: number
   /** Undefined for the members of an ordered group, which report only positions. */
   readonly longestRunning:
-    (RecordId & { readonly runningMs: number; readonly holder?: string | undefined }) | undefined
+    | (RecordId & { readonly runningMs: number; readonly holder?: string | undefined })
+    | undefined
   /** Partitions that `lag` omits, because none of their replicas responded. */
   readonly unknownPartitions: number
   /** Ordered partitions whose next record has failed. */

@@ -77,7 +77,8 @@ export interface ClusterSnapshot {
   readonly copies: readonly CopiesCount[]
   /** Undefined if there are too many partitions. */
   readonly topics:
-    readonly { readonly name: string; readonly partitions: readonly PartitionSummary[] }[] | undefined
+    | readonly { readonly name: string; readonly partitions: readonly PartitionSummary[] }[]
+    | undefined
   readonly operations: readonly Operation[]
 }
 

@@ -11,7 +11,12 @@ export interface CheckedGroup extends Pick<GroupConfig, 'attemptsMax' | 'order'>
 
 /** One observation of a client of a consumer group. The order is irrelevant, but all times must come from one clock. */
 export type GroupOperation =
-  WorkOperation | OwnOperation | PositionOperation | AlterOperation | ParkOperation | GroupEndOperation
+  | WorkOperation
+  | OwnOperation
+  | PositionOperation
+  | AlterOperation
+  | ParkOperation
+  | GroupEndOperation
 
 export const RESULTS = ['done', 'failed', 'released', 'abandoned'] as const
 

@@ -167,7 +167,8 @@ export class SocketReader extends Reader {
   #frame(data: Buffer): void {
     if (this.isStopped) return
     const frame = JSON.parse(data.toString('utf8')) as
-      readonly SynodRecord[] | { readonly problem?: { readonly status: number; readonly code: string } }
+      | readonly SynodRecord[]
+      | { readonly problem?: { readonly status: number; readonly code: string } }
     if ('problem' in frame && frame.problem !== undefined) {
       if (frame.problem.code === 'offset-trimmed') this.#isTrimmed = true
       else if (isUnexpected(frame.problem.status))
