@@ -182,7 +182,7 @@ test('the management port rejects a host name that was rebound to the loopback a
 test('the metrics count handshakes, and show when the certificates expire', async () => {
   const metrics = await (await fetch(`${management}/metrics`)).text()
   assert.match(metrics, /^synod_tls_handshakes_total\{listener="public",outcome="completed"\} [1-9]/m)
-  assert.match(metrics, /^synod_tls_handshakes_total\{listener="public",outcome="plaintext"\} 2$/m)
+  assert.match(metrics, /^synod_tls_handshakes_total\{listener="public",outcome="plaintext"\} 3$/m)
   assert.match(metrics, /^synod_certificate_expires_seconds\{listener="internal"\} 31\d{6}$/m)
 })
 
