@@ -20,6 +20,8 @@ interface Parts {
   sourceOf(owned: OwnedPartition): string
   /** The coordinator's replies are overdue, so a deadline that passes here may not have passed there. */
   isCutOff(): boolean
+  /** How long the client would still rely on its partitions if it received nothing more. */
+  trustMs(): number
   release(claims: readonly PartitionClaim[]): void
 }
 
@@ -39,6 +41,8 @@ export class HeldPartitions {
   /** The last fence that was assigned, by partition. A fence is never assigned again after `revoked`. */
   readonly #lastFences = new Map<number, number>()
   #leaseEndMs = 0
+  /** Until then, a client that has missed `revoked` may still work on the partitions. */
+  #trustEndMs = 0
   #timer: Timer | undefined
 
   constructor(parts: Parts) {
@@ -114,7 +118,7 @@ export class HeldPartitions {
       parts
         .listener()
         ?.revoking(revoking.map(claimOf), Math.max(0, Math.floor(firstReleaseMs(revoking) - nowMs)))
-    if (unused.length > 0) parts.release(unused)
+    if (unused.length > 0 && nowMs >= this.#trustEndMs) parts.release(unused)
   }
 
   #isUsable({ partition, fence, isBackingOff }: OwnedPartition, leftMs: number): boolean {
@@ -124,6 +128,7 @@ export class HeldPartitions {
   #expire(): void {
     const nowMs = this.#parts.clock.nowMs()
     const reason = this.#parts.isCutOff() ? 'unconfirmed' : 'lease'
+    if (nowMs >= this.#leaseEndMs && this.#held.size > 0) this.#trustEndMs = nowMs + this.#parts.trustMs()
     this.#revoke(({ releaseByMs }) => (nowMs >= Math.min(releaseByMs, this.#leaseEndMs) ? reason : undefined))
   }
 

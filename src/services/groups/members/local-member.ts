@@ -78,6 +78,7 @@ export class LocalMember implements GroupMember, Beating {
       listener: () => this.#listener,
       sourceOf: (owned) => link.sourceOf(owned),
       isCutOff: () => link.clock.nowMs() - this.#repliedAtMs > this.#config.leaseMs / 2,
+      trustMs: () => (this.#client() === 'silent' ? 0 : TRUST_SHARE * this.#config.leaseMs),
       release: (release) => void this.commit({ release }).catch(ignoreExpected),
     })
     this.#admit(admission)

@@ -47,6 +47,16 @@ for (const isRebalanced of [false, true])
     await expect(next, BOTH, LEASE_MS / 4)
   })
 
+test('a broker that reaches the coordinator again releases nothing while its client may have missed `revoked`', async (t) => {
+  const { cluster, join, expect } = await withMembers(t)
+  const a = await join('a', FIRST)
+  cluster.clock.standStill(LEASE_MS)
+  await expect(a, ['revoked 0 unconfirmed'])
+  await cluster.pass(LEASE_MS / 2 - 100)
+  assert.deepEqual(a.events, [])
+  await expect(a, FIRST, LEASE_MS / 2)
+})
+
 test('the partitions of a client whose connection has ended move after one lease', async (t) => {
   const { cluster, join, expect, far } = await withMembers(t)
   const b = await join('b', FIRST)
