@@ -330,6 +330,7 @@ class Broker implements RunningBroker {
       dev,
       autoCreateTopics,
       autoCreateGroups,
+      fastPath: this.#config.fastPath,
       console: this.#config.console,
       allowedOrigins,
       anyOriginTopics,

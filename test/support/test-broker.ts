@@ -209,6 +209,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     failureDomain: '',
     autoCreateTopics: false,
     autoCreateGroups: true,
+    fastPath: true,
     console: 'on',
     allowedOrigins: [],
     anyOriginTopics: [],

@@ -3,17 +3,18 @@ import type { ServerResponse } from 'node:http'
 import { SynodError } from '../../base/errors.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { ConnectionAccount } from '../service/resources/connection-account.ts'
-import type { DirectEndpoint } from './api/endpoint.ts'
+import type { DirectEndpoint, ProduceEndpoint } from './api/endpoint.ts'
 import { createApp, serve, type App } from './app.ts'
 import type { Problem } from './problem.ts'
 import { ENDPOINTS } from './routes/index.ts'
 import type { BodyReader } from './server/body-reader.ts'
-import { Exchange, type GatewayContext } from './server/context.ts'
+import { ApiRequest, Exchange, NO_BODY, splitTarget, type GatewayContext } from './server/context.ts'
 import type { OriginGuard } from './server/cors.ts'
 import { rejectCredentialsInUrl } from './server/credentials.ts'
 import { sentToEventSource } from './server/event-stream.ts'
 import { rejectRequest } from './server/rejection.ts'
-import { sendProblem, setCommonHeaders } from './server/response.ts'
+import type { RequestHead } from './server/request.ts'
+import { problemResponse, sendProblem, setCommonHeaders, type TextResponse } from './server/response.ts'
 import { Steps } from './steps.ts'
 
 export const REQUEST_HEADERS_MAX = 64
@@ -50,7 +51,26 @@ interface Shortcut {
   readonly method: string
   readonly pattern: RegExp
   readonly steps: Steps
-  readonly endpoint: DirectEndpoint
+  readonly endpoint: DirectEndpoint | ProduceEndpoint
+}
+
+/** The produce endpoint that a URL names, and its path parameters. */
+export interface ProduceTarget {
+  readonly steps: Steps
+  readonly endpoint: ProduceEndpoint
+  readonly params: readonly string[]
+}
+
+/** A produce request that has arrived with all of its body, outside Node's server. It must have no Origin header. */
+export interface WholeRequest {
+  readonly head: RequestHead
+  readonly target: ProduceTarget
+  readonly account: ConnectionAccount
+  /** Until this call, the connection pays for the body. */
+  takeBody(): Buffer
+  respond(response: TextResponse): void
+  /** Ends the connection without a response. */
+  abort(): void
 }
 
 /** Passes each request to the Hono app, or straight to a direct endpoint. Turns errors into problem documents. */
@@ -91,8 +111,55 @@ export class Dispatcher {
     }
   }
 
-  #route(exchange: Exchange): Promise<void> {
-    const { incoming: request } = exchange
+  /** For a POST. Undefined unless the URL is that of a produce with a plain topic name. */
+  produceTargetOf(url: string): ProduceTarget | undefined {
+    const [path] = splitTarget(url)
+    for (const { pattern, steps, endpoint } of this.#shortcuts) {
+      if (!('respond' in endpoint)) continue
+      const match = pattern.exec(path)
+      if (match !== null) return { steps, endpoint, params: match.slice(1) }
+    }
+    return undefined
+  }
+
+  /** Like `dispatch`, with the same checks, steps and handler. Never throws. */
+  dispatchWhole(whole: WholeRequest): void {
+    const { head, target, account } = whole
+    const request = new ApiRequest(this.#gateway, head, account)
+    try {
+      this.#checkHead(head)
+      const waiting = target.steps.admit(request, target.params)
+      if (waiting === undefined) this.#handleWhole(request, whole)
+      else
+        waiting
+          .then(() => this.#handleWhole(request, whole))
+          .catch((error: unknown) => rejectWhole(request, whole, error))
+    } catch (error) {
+      rejectWhole(request, whole, error)
+    }
+  }
+
+  #handleWhole(request: ApiRequest, whole: WholeRequest): void {
+    const { steps, endpoint } = whole.target
+    const claim = steps.accept(request, endpoint.body, whole.takeBody())
+    const fail = (error: unknown): void => {
+      claim.release()
+      // The error may have to wait for its turn.
+      request.body = NO_BODY
+      rejectWhole(request, whole, error)
+    }
+    try {
+      endpoint.respond(request).then((response) => {
+        claim.release()
+        this.#gateway.options.traffic.responded(request.operationId, response.status)
+        whole.respond(response)
+      }, fail)
+    } catch (error) {
+      fail(error)
+    }
+  }
+
+  #checkHead(request: RequestHead, response?: ServerResponse): void {
     if (request.rawHeaders.length > REQUEST_HEADERS_MAX * 2)
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
         hint: `Send at most ${REQUEST_HEADERS_MAX}.`,
@@ -101,9 +168,14 @@ export class Dispatcher {
       throw new SynodError('malformed-request', 'The request has no Host header.', {
         hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',
       })
-    this.#origins.admit(request, exchange.outgoing)
+    this.#origins.admit(request, response)
     // The preflight passes, so that a page gets to see this error.
     if (request.method !== 'OPTIONS') rejectCredentialsInUrl(request)
+  }
+
+  #route(exchange: Exchange): Promise<void> {
+    const { incoming: request } = exchange
+    this.#checkHead(request, exchange.outgoing)
     for (const { method, pattern, steps, endpoint } of this.#shortcuts) {
       const match = method === request.method ? pattern.exec(exchange.path) : null
       if (match === null) continue
@@ -135,4 +207,12 @@ export class Dispatcher {
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
     sendProblem(request, response, problem, this.#gateway.options)
   }
+}
+
+function rejectWhole(request: ApiRequest, whole: WholeRequest, error: unknown): void {
+  void rejectRequest(request, request.incoming, {
+    error,
+    send: (problem) => whole.respond(problemResponse(request, problem)),
+    abort: () => whole.abort(),
+  })
 }

@@ -9,6 +9,7 @@ import { strangersTurn } from '../service/gate.ts'
 import type { Ports } from '../service/ports.ts'
 import { ApiService } from '../service/service.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { FastPath } from './fast-path/fast-path.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import { AccountedRequest } from './server/accounted-request.ts'
 import { BodyReader } from './server/body-reader.ts'
@@ -38,6 +39,7 @@ export class Gateway {
   readonly #options: GatewayOptions
   readonly #bodies: BodyReader
   readonly #dispatcher: Dispatcher
+  readonly #fastPath: FastPath
   readonly #connections: ConnectionTracker
   readonly #server: Server
   readonly #listener: Listener
@@ -64,6 +66,7 @@ export class Gateway {
     const pace = ({ remoteAddress: address = '' }: Socket) =>
       strangersTurn(service, { address, isProbe: false })
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
+    this.#fastPath = new FastPath(this.#dispatcher, options)
     const broker = String(ports.cluster.broker)
     this.#subscribe = new UpgradeHandler(context, origins)
     this.#server = this.#createServer({
@@ -78,6 +81,9 @@ export class Gateway {
       name: 'public',
       http: this.#server,
       connectionsMax: options.connectionsMax,
+      intercept: options.fastPath
+        ? (socket, serveHttp) => this.#fastPath.take(socket, this.#connections.accountOf(socket), serveHttp)
+        : undefined,
       front: options.tls && {
         tls: options.tls,
         refusePlaintext: (request, response) =>
@@ -90,6 +96,7 @@ export class Gateway {
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
       this.#connections.sweep()
+      this.#fastPath.sweep()
       service.sweep()
     }, options.sweepMs)
     this.#sweep.unref()
@@ -196,14 +203,18 @@ export class Gateway {
     if (this.#isClosed) return
     this.#isClosed = true
     this.service.drain()
+    this.#fastPath.closeIdleConnections()
     const closed = this.#listener.close()
+    const servers = [this.#fastPath, this.#server]
+    const closeAll = (): void => servers.forEach((server) => server.closeAllConnections())
     let isDraining = true
     const idleCheck = setInterval(() => {
-      if (isDraining || this.#connections.hasPendingWrite) this.#server.closeIdleConnections()
-      else this.#server.closeAllConnections()
+      if (isDraining || this.#connections.hasPendingWrite || this.#fastPath.hasPendingWrite)
+        for (const server of servers) server.closeIdleConnections()
+      else closeAll()
     }, IDLE_CHECK_MS)
     const drained = setTimeout(() => (isDraining = false), drainMs)
-    const cutOff = setTimeout(() => this.#server.closeAllConnections(), writesMs)
+    const cutOff = setTimeout(closeAll, writesMs)
     await Promise.all([closed, this.#subscribe.subscribers.closeAll()])
     clearInterval(idleCheck)
     clearTimeout(drained)

@@ -36,6 +36,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   adminBytesMax: 64 * 1024,
   /** A chunked ingest that sends no record for this long gets the response headers early. */
   ingestSilenceMs: 1_000,
+  /** Whether simple produce requests bypass Node's HTTP server. */
+  fastPath: true,
   /** Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,

@@ -1,6 +1,5 @@
-import type { IncomingMessage } from 'node:http'
-
 import { SynodError } from '../../base/errors.ts'
+import type { Claim } from '../../base/pools/pool.ts'
 import { isChange } from '../service/audit.ts'
 import type { Terms } from '../service/gate.ts'
 import { checkWriteRoom } from '../service/produce/write.ts'
@@ -8,11 +7,11 @@ import { JSON_TYPES, type Endpoint, type Route } from './api/endpoint.ts'
 import { queryNamesOf } from './api/validation.ts'
 import { namedContentType } from './records/record-draft.ts'
 import type { BodyKind, BodyReader } from './server/body-reader.ts'
-import { NO_BODY, type Exchange } from './server/context.ts'
+import { NO_BODY, type ApiRequest, type Exchange } from './server/context.ts'
 import { admitRequest } from './server/credentials.ts'
-import { checkEncoding, parseQuery } from './server/request.ts'
+import { checkEncoding, parseQuery, type RequestHead } from './server/request.ts'
 
-/** What happens to a request between routing and its handler. The Hono app and the produce requests both use these steps. */
+/** What happens to a request between routing and its handler. The Hono app and the requests that bypass it all use these steps. */
 export class Steps {
   readonly #bodies: BodyReader
   readonly #endpoint: Endpoint
@@ -32,21 +31,48 @@ export class Steps {
    * Checks the caller's rights and limits. Nothing is parsed or looked up before this, so a rejected caller learns nothing.
    * Returns a promise only if it has to wait.
    */
-  admit(exchange: Exchange, params: readonly string[]): Promise<void> | undefined {
+  admit(request: ApiRequest, params: readonly string[]): Promise<void> | undefined {
     const { route } = this.#endpoint
-    exchange.operationId = route.operationId
-    exchange.params = params
-    const need = (exchange.need = { rule: route.access, topic: params[0], group: params[1] })
-    return admitRequest(exchange, exchange.incoming, { need, limit: this.#limit, audit: this.#audit })
+    request.operationId = route.operationId
+    request.params = params
+    const need = (request.need = { rule: route.access, topic: params[0], group: params[1] })
+    return admitRequest(request, request.incoming, { need, limit: this.#limit, audit: this.#audit })
   }
 
   /** Rejects unknown query parameters and a compressed body, then buffers the body if the endpoint wants it, and calls `next`. */
   read(exchange: Exchange, next: (exchange: Exchange) => Promise<void>): Promise<void> {
-    const { route, body, ignoresQuery } = this.#endpoint
+    const { body } = this.#endpoint
     if (this.#limit === 'readBytesPerSecond') payWhenSent(exchange)
-    exchange.query = parseQuery(ignoresQuery ? '' : exchange.search, this.#queryNames)
-    if (route.request?.body !== undefined) checkEncoding(exchange.incoming)
+    this.#checkHead(exchange)
     return body === undefined ? next(exchange) : this.#withBody(exchange, body, next)
+  }
+
+  /** Like `read`, for a body that has arrived. Release the claim when the handler has ended. */
+  accept(request: ApiRequest, kind: BodyKind, bytes: Buffer): Claim {
+    this.#checkHead(request)
+    const claim = this.#bodies.accept(kind, request.meter, bytes.length)
+    try {
+      this.#setBody(request, kind, bytes)
+      return claim
+    } catch (error) {
+      claim.release()
+      throw error
+    }
+  }
+
+  #checkHead(request: ApiRequest): void {
+    const { route, body, ignoresQuery } = this.#endpoint
+    const { incoming } = request
+    request.query = parseQuery(ignoresQuery ? '' : request.search, this.#queryNames)
+    if (route.request?.body !== undefined) checkEncoding(incoming)
+    if (body === 'record' || body === 'batch')
+      checkWriteRoom(request, Number(incoming.headers['content-length'] ?? 0))
+  }
+
+  #setBody(request: ApiRequest, kind: BodyKind, bytes: Buffer): void {
+    request.authorize(request.need)
+    if (kind !== 'record') checkJsonType(request.incoming, this.#endpoint.route, bytes)
+    request.body = bytes
   }
 
   /** The body counts against the memory budget until `next` has ended. */
@@ -56,14 +82,11 @@ export class Steps {
     next: (exchange: Exchange) => Promise<void>,
   ): Promise<void> {
     const { incoming, outgoing, meter, awaitsContinue, need } = exchange
-    if (kind !== 'admin') checkWriteRoom(exchange, Number(incoming.headers['content-length'] ?? 0))
     // A client could send the headers early, and the body after its key was revoked.
     const recheck = (): void => exchange.authorize(need)
     const body = await this.#bodies.read(incoming, outgoing, { kind, meter, awaitsContinue, recheck })
     try {
-      recheck()
-      if (kind !== 'record') checkJsonType(incoming, this.#endpoint.route, body.bytes)
-      exchange.body = body.bytes
+      this.#setBody(exchange, kind, body.bytes)
       await next(exchange)
     } finally {
       body.claim.release()
@@ -90,7 +113,7 @@ function payWhenSent({ meter, principal, incoming, outgoing }: Exchange): void {
 }
 
 /** A body without a content type, or with curl's default type, counts as JSON. */
-function checkJsonType(request: IncomingMessage, route: Route, body: Buffer): void {
+function checkJsonType(request: RequestHead, route: Route, body: Buffer): void {
   const type = namedContentType(request.headers['content-type'])
   if (type === undefined || (body.length === 0 && route.request?.body?.required !== true)) return
   if (JSON_TYPES.includes((type.split(';', 1)[0] ?? '').trim().toLowerCase())) return

@@ -29,6 +29,8 @@ export class ApiService {
   readonly sticky = new StickyPartitioner(() => this.admission.isIdle)
   /** The topics that are being created by their first use. */
   readonly newTopics = new Map<string, Promise<Topic>>()
+  /** The appends that wait for the log, oldest first. A timer for each would cost more than checking them all in `sweep`. */
+  readonly appends = new Set<{ readonly dueMs: number; giveUp(): void }>()
   readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
   readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)
   readonly #closing = new AbortController()
@@ -48,10 +50,16 @@ export class ApiService {
     return this.#closing.signal
   }
 
-  /** Forgets idle callers' usage, and ends work whose credentials have expired. Call it about once per second. */
+  /** Forgets idle callers' usage, and ends work that is overdue or whose credentials have expired. Call it about once per second. */
   sweep(): void {
     this.usage.sweep()
     this.longRequests.sweep()
+    const nowMs = performance.now()
+    for (const append of this.appends) {
+      if (append.dueMs > nowMs) break
+      this.appends.delete(append)
+      append.giveUp()
+    }
   }
 
   /** Ends long polls and ingests. Each protocol ends its own subscriptions, because it may have to announce that. */

@@ -15,6 +15,8 @@ export interface ListenerOptions {
   readonly http: HttpServer
   /** Undefined for plain HTTP. */
   readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
+  /** Gets each connection before `http` does. `serveHttp` passes it on, with the bytes in its stream. */
+  readonly intercept?: ((socket: Socket, serveHttp: () => void) => void) | undefined
   /** Includes connections that are still in their handshake. */
   readonly connectionsMax: number
   /** Accepting a connection failed. The listener continues. */
@@ -68,7 +70,9 @@ export class Listener {
   #serve(socket: Socket, http = this.#options.http): void {
     const place = this.placeOf(socket)
     place.unpin(() => disconnect(socket))
-    this.#pace.serve(socket, place, http)
+    const serveHttp = (): void => this.#pace.serve(socket, place, http)
+    if (this.#options.intercept === undefined || http !== this.#options.http) serveHttp()
+    else this.#options.intercept(socket, serveHttp)
   }
 
   /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */

@@ -14,8 +14,8 @@ const CALLER_DEBT_MAX = 8_192
 const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
 const DEBTORS_MAX = 10_000
 const USUAL_LINES_MAX = 256
-/** One socket read takes the memory of this many idle connections. */
-const BUFFER_PLACES = 6
+/** The memory of an idle connection. */
+const PLACE_BYTES = 11 * 1024
 const WAITING_CHECK_MS = 1_000
 
 /** The parser's work for one group of callers. It exists until it is paid off and no connection waits. */
@@ -81,7 +81,7 @@ export class ReadPace {
     // Many clients can share a debtor's address, so a usual request passes the queue. Its key then frees the connection.
     const inspect = (first: Buffer): void => {
       socket.pause().unshift(first)
-      if (!isUsual(first)) return void (place.take(BUFFER_PLACES) || socket.destroy())
+      if (!isUsual(first)) return void (place.take(Math.ceil(first.length / PLACE_BYTES)) || socket.destroy())
       this.#turns.get(socket)?.()
       process.nextTick(() => this.#pauseIfOwing(socket, (connection.payer = place.holder)))
     }

@@ -115,6 +115,10 @@ export const SCHEMA = z.strictObject({
     ),
   autoCreateTopics: z.boolean().default(false).describe('Whether producing to an unknown topic creates it.'),
   autoCreateGroups: z.boolean().default(true).describe('Whether consuming with an unknown group creates it.'),
+  fastPath: z
+    .boolean()
+    .default(true)
+    .describe("Whether simple produce requests bypass Node's HTTP server. Responses are the same."),
   groupShards: z
     .int()
     .min(1)

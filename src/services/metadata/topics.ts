@@ -49,6 +49,10 @@ export class TopicDirectory {
     return this.#group.metadata.topic(name)
   }
 
+  known(name: string): Topic | undefined {
+    return this.#group.metadata.topic(name)
+  }
+
   watch(name: string, listener: (topic: Topic) => void): () => void {
     const listeners = this.#watchers.get(name) ?? new Set()
     this.#watchers.set(name, listeners.add(listener))

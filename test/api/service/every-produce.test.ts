@@ -119,6 +119,7 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
   },
 
   async 'a caller without the right does not learn whether the topic exists'(produce, { ports, t }) {
+    t.mock.method(ports.topics, 'known', () => undefined)
     const find = t.mock.method(ports.topics, 'find')
     assert.equal((await produce(X, { topic: 'foreign' })).problem?.code, 'forbidden')
     assert.equal(find.mock.callCount(), 0)

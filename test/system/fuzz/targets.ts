@@ -1,6 +1,7 @@
 import { browserCredentialsTarget } from './browser-credentials-target.ts'
 import { accessTarget } from './access-target.ts'
 import { connectionTarget, floodTarget } from './connection-target.ts'
+import { fastPathTarget } from './fast-path-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import { observerTarget } from './observer-target.ts'
@@ -21,6 +22,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   staleMessageTarget,
   produceTarget,
   rawHttpTarget,
+  fastPathTarget,
   connectionTarget,
   floodTarget,
   webSocketTarget,

@@ -4,7 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../../base/errors.ts'
 import type { Idempotency } from '../../../services/log/port/record.ts'
 import type { AppendOptions } from '../../service/produce/plan.ts'
-import type { Exchange } from '../server/context.ts'
+import type { ApiRequest } from '../server/context.ts'
 import { withoutToolParameters } from '../server/request.ts'
 import { flagParameter, idempotencyKey, wholeNumberText } from './parameters.ts'
 import { producerIdSchema } from './schemas.ts'
@@ -38,19 +38,19 @@ type IdempotencyHeaders = z.output<typeof idempotencyHeaders>
 
 /** Errors: 'invalid-parameter' for headers that contradict each other. */
 export function appendOptionsOf(
-  exchange: Exchange,
+  request: ApiRequest,
   headers: IdempotencyHeaders,
   acks: AppendOptions['acks'] = 'majority',
 ): AppendOptions {
-  return { acks, idempotency: idempotencyOf(exchange, headers), expectedOffset: headers['expected-offset'] }
+  return { acks, idempotency: idempotencyOf(request, headers), expectedOffset: headers['expected-offset'] }
 }
 
-function idempotencyOf(exchange: Exchange, headers: IdempotencyHeaders): Idempotency | undefined {
+function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempotency | undefined {
   const { 'idempotency-key': key, 'producer-id': id, 'producer-epoch': epoch, 'producer-seq': seq } = headers
   const gaps = headers['producer-gaps'] === true
   if ((id ?? epoch ?? seq) === undefined) {
     if (!gaps)
-      return key === undefined ? undefined : { kind: 'key', key, fingerprint: fingerprintOf(exchange) }
+      return key === undefined ? undefined : { kind: 'key', key, fingerprint: fingerprintOf(request) }
     throw invalid(
       'The request has Producer-Gaps, but no producer.',
       'Add Producer-Id, Producer-Epoch and Producer-Seq.',
@@ -70,7 +70,7 @@ function idempotencyOf(exchange: Exchange, headers: IdempotencyHeaders): Idempot
  * Covers everything that determines the stored records, so reusing a key for a different request is detected. Fingerprints are
  * stored in the log: do not change how they are computed.
  */
-function fingerprintOf({ incoming: { url = '', rawHeaders }, search, body }: Exchange): Buffer {
+function fingerprintOf({ incoming: { url = '', rawHeaders }, search, body }: ApiRequest): Buffer {
   const hash = createHash('sha256').update(`${url.split('?', 1)[0]}\n${withoutToolParameters(search)}\n`)
   const headers: (readonly [name: string, value: string | undefined])[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {

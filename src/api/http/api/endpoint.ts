@@ -5,7 +5,8 @@ import type { Handler } from 'hono'
 import type { ErrorCode } from '../../../base/errors.ts'
 import type { AccessRule } from '../../service/caller.ts'
 import type { BodyKind } from '../server/body-reader.ts'
-import type { Exchange } from '../server/context.ts'
+import type { ApiRequest, Exchange } from '../server/context.ts'
+import { sendResponse, type TextResponse } from '../server/response.ts'
 import { inputReader, type RouteInput } from './validation.ts'
 
 /** The OpenAPI description of an endpoint. `hide` keeps it out of the document. */
@@ -33,6 +34,12 @@ interface Definition {
 /** An endpoint that needs nothing from Hono, so the dispatcher can call it directly. */
 export interface DirectEndpoint extends Definition {
   readonly serve: (exchange: Exchange) => Promise<void>
+}
+
+/** A direct endpoint that needs nothing from Node's server either, so the fast path can call it too. */
+export interface ProduceEndpoint extends DirectEndpoint {
+  readonly body: BodyKind
+  readonly respond: (request: ApiRequest) => Promise<TextResponse>
 }
 
 interface HonoEndpoint extends Definition {
@@ -72,6 +79,25 @@ export function directEndpoint<R extends Route>({
     ...definition,
     serve: (exchange) =>
       handle(exchange, readInput(exchange.params, exchange.query, exchange.incoming.headers)),
+  }
+}
+
+/** Like `directEndpoint`, but the handler returns its response. */
+export function produceEndpoint<R extends Route>({
+  handle,
+  ...definition
+}: {
+  readonly route: R
+  readonly body: BodyKind
+  readonly handle: (request: ApiRequest, input: RouteInput<R>) => Promise<TextResponse>
+}): ProduceEndpoint {
+  const readInput = inputReader(definition.route)
+  const respond = (request: ApiRequest) =>
+    handle(request, readInput(request.params, request.query, request.incoming.headers))
+  return {
+    ...definition,
+    respond,
+    serve: (exchange) => respond(exchange).then((response) => sendResponse(exchange.outgoing, response)),
   }
 }
 

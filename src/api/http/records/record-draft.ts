@@ -1,5 +1,4 @@
 import { isUtf8 } from 'node:buffer'
-import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
@@ -9,8 +8,9 @@ import {
   RECORD_HEADERS_MAX,
   type MakeError,
 } from '../../service/produce/record-limits.ts'
-import type { Exchange } from '../server/context.ts'
+import type { ApiRequest } from '../server/context.ts'
 import { checkJson, isJsonContainer, withoutBom } from './json-slices.ts'
+import type { RequestHead } from '../server/request.ts'
 
 const HEADER_PREFIX = 'record-header-'
 const ASCII = /^[\t\u0020-\u007e]*$/
@@ -48,7 +48,7 @@ export function valueOfBody(
 
 /** The record of a request whose body is the value. Errors: 'invalid-parameter', 'malformed-json'. */
 export function draftFromRequest(
-  { incoming, body }: Pick<Exchange, 'incoming' | 'body'>,
+  { incoming, body }: Pick<ApiRequest, 'incoming' | 'body'>,
   query: { readonly key?: string | undefined; readonly keyBase64?: string | undefined },
   timestampMs: number | undefined,
 ): RecordDraft {
@@ -69,7 +69,7 @@ export function draftFromRequest(
   }
 }
 
-function recordHeaders({ headers, rawHeaders }: IncomingMessage): readonly RecordHeader[] {
+function recordHeaders({ headers, rawHeaders }: RequestHead): readonly RecordHeader[] {
   const fields: { readonly name: string; readonly pairs: RecordHeader[] }[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const rawName = rawHeaders[index] ?? ''

@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
 import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
 import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
-import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
+import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -19,8 +19,8 @@ import { parseBatch } from '../records/batch-body.ts'
 import { resultsJson } from '../records/receipts.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
 import { parseTimestamp } from '../records/timestamp.ts'
-import type { Exchange } from '../server/context.ts'
-import { commonHeaders, redirected, sendJson, type RedirectQuery } from '../server/response.ts'
+import type { ApiRequest } from '../server/context.ts'
+import { commonHeaders, redirection, type TextResponse, type RedirectQuery } from '../server/response.ts'
 
 const acks = acksSchema.optional()
 const partition = integerParameter('The target partition. By default it is chosen by key, or round-robin.', {
@@ -68,7 +68,7 @@ const APPEND_CODES = [
 const BATCH = { records: [{ key: 'ada', value: { amount: 12 } }, { text: 'hello' }, { base64: 'AAEC' }] }
 
 export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
-  directEndpoint({
+  produceEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/records',
@@ -127,26 +127,23 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, 'malformed-json'],
     },
     body: 'record',
-    async handle(exchange, { params, query, headers }) {
-      const write = new ProduceRequest(exchange, params.topic, exchange.body.length)
+    async handle(request, { params, query, headers }) {
+      const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
-        const draft = draftFromRequest(exchange, query, headers['record-timestamp'])
-        const options = appendOptionsOf(exchange, headers, query.acks)
-        const plan = planAppend(
-          exchange,
-          await write.findTopic(),
-          { draft, partition: query.partition },
-          options,
-        )
-        if (isRedirected(exchange, query, plan)) return
+        const draft = draftFromRequest(request, query, headers['record-timestamp'])
+        const options = appendOptionsOf(request, headers, query.acks)
+        const topic = write.knownTopic() ?? (await write.findTopic())
+        const plan = planAppend(request, topic, { draft, partition: query.partition }, options)
+        const elsewhere = redirectionOf(request, query, plan)
+        if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)
-        sendReceipts(exchange, plan, outcomes, resultsJson(exchange, plan, outcomes)[0]!)
+        return receipts(request, plan, outcomes, resultsJson(request, plan, outcomes)[0]!)
       } finally {
         write.end()
       }
     },
   }),
-  directEndpoint({
+  produceEndpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/batches',
@@ -171,20 +168,17 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
     },
     body: 'batch',
-    async handle(exchange, { params, query, headers }) {
-      const write = new ProduceRequest(exchange, params.topic, exchange.body.length)
+    async handle(request, { params, query, headers }) {
+      const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
-        const options = appendOptionsOf(exchange, headers, query.acks)
-        const records = parseBatch(exchange.body)
-        const plan = planAppend(exchange, await write.findTopic(), records, options)
-        if (isRedirected(exchange, query, plan)) return
+        const options = appendOptionsOf(request, headers, query.acks)
+        const records = parseBatch(request.body)
+        const plan = planAppend(request, write.knownTopic() ?? (await write.findTopic()), records, options)
+        const elsewhere = redirectionOf(request, query, plan)
+        if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)
-        sendReceipts(
-          exchange,
-          plan,
-          outcomes,
-          `{"results":[${resultsJson(exchange, plan, outcomes).join(',')}]}`,
-        )
+        const results = resultsJson(request, plan, outcomes)
+        return receipts(request, plan, outcomes, `{"results":[${results.join(',')}]}`)
       } finally {
         write.end()
       }
@@ -250,32 +244,32 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 /** A request whose partition the broker chooses is redirected only if one broker leads the whole topic. */
-function isRedirected(
-  exchange: Exchange,
+function redirectionOf(
+  request: ApiRequest,
   query: RedirectQuery,
   { topic, parts, isPinned }: AppendPlan,
-): boolean {
-  if (query.redirect !== 'true') return false
+): TextResponse | undefined {
+  if (query.redirect !== 'true') return undefined
   const partitions = isPinned ? parts.map(({ partition }) => partition) : topic.partitions.keys()
-  return redirected(exchange, query, topic, partitions)
+  return redirection(request, query, topic, partitions)
 }
 
 /**
- * Responds when all parts are stored. It sets Synod-Leader if one broker leads them all, Record-Slot if one slot holds all
- * records, and Idempotency-Replayed if nothing was new. It avoids `setHeader` and spreads, which each cost several percent of a
- * leader's time.
+ * The response when all parts are stored. It has Synod-Leader if one broker leads them all, Record-Slot if one slot holds all
+ * records, and Idempotency-Replayed if nothing was new.
  */
-function sendReceipts(
-  exchange: Exchange,
+function receipts(
+  request: ApiRequest,
   plan: AppendPlan,
   outcomes: readonly PartOutcome[],
   body: string,
-): void {
+): TextResponse {
   const { leader, slot } = outcomes[0]!.receipt!
   const isReplay = outcomes.every(({ receipt }) => receipt!.duplicate)
-  const headers = commonHeaders(exchange)
+  const headers = commonHeaders(request)
   if (outcomes.every(({ receipt }) => receipt!.leader === leader)) headers['Synod-Leader'] = String(leader)
   if (outcomes.length === 1 && slot !== undefined) headers['Record-Slot'] = String(slot)
   if (isReplay && plan.options.idempotency?.kind === 'key') headers['Idempotency-Replayed'] = 'true'
-  sendJson(exchange.outgoing, isReplay ? 200 : 201, body, headers)
+  headers['Content-Type'] = 'application/json'
+  return { status: isReplay ? 200 : 201, headers, body }
 }

@@ -6,9 +6,9 @@ import type { ConnectionAccount } from '../../service/resources/connection-accou
 /** A request that Node has parsed, with its response, but without the text of its headers. */
 const REQUEST_BYTES = 4 * 1024
 /** The memory of a buffered chunk besides its content. */
-const CHUNK_OVERHEAD_BYTES = 512
+export const CHUNK_OVERHEAD_BYTES = 512
 /** A connection's place covers this much of its first request, so a small one never fails while its caller is being checked. */
-const FREE_BYTES = 16 * 1024
+export const FREE_BYTES = 16 * 1024
 
 /**
  * A request that charges what it holds while it waits to the pool `pipelines`. Node buffers each chunk of a body that no handler

@@ -70,12 +70,8 @@ export class BodyReader {
       const reading: Reading = { startedAtMs: performance.now(), byteCount: 0, recheck, fail }
       /** Returns false after failing. */
       const reserve = (byteCount: number): boolean => {
-        const more = byteCount - claim.amount
-        if (more <= 0) return true
-        const error =
-          this.#sizeError(kind, byteCount) ?? (claim.take(more) ? undefined : this.#pool.overloaded())
+        const error = this.#charge(claim, kind, meter, byteCount)
         if (error !== undefined) fail(error)
-        else if (kind !== 'admin') meter.pay('produceBytesPerSecond', more)
         return error === undefined
       }
       // Chunks are copied, because a list of one-byte chunks would take a hundred times the memory that is charged.
@@ -111,6 +107,14 @@ export class BodyReader {
     })
   }
 
+  /** Like `read`, for a body that has arrived. The claim is pinned. Errors: 'record-too-large', 'batch-too-large', 'overloaded'. */
+  accept(kind: BodyKind, meter: Meter, byteCount: number): Claim {
+    const claim = this.#pool.claim(meter.holder)
+    const error = this.#charge(claim, kind, meter, byteCount)
+    if (error !== undefined) throw error
+    return claim
+  }
+
   /** Ends bodies that are too slow, or whose key was revoked. Call it about once per second. */
   sweep(): void {
     const nowMs = performance.now()
@@ -126,6 +130,15 @@ export class BodyReader {
 
   isReading(request: IncomingMessage): boolean {
     return this.#readings.has(request)
+  }
+
+  /** Raises the claim to `byteCount`, or returns why the body may not be that large. */
+  #charge(claim: Claim, kind: BodyKind, meter: Meter, byteCount: number): SynodError | undefined {
+    const more = byteCount - claim.amount
+    if (more <= 0) return undefined
+    const error = this.#sizeError(kind, byteCount) ?? (claim.take(more) ? undefined : this.#pool.overloaded())
+    if (error === undefined && kind !== 'admin') meter.pay('produceBytesPerSecond', more)
+    return error
   }
 
   #checkSpeed(byteCount: number, elapsedMs: number): void {

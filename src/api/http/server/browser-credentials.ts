@@ -1,8 +1,7 @@
-import type { IncomingMessage } from 'node:http'
-
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
+import type { RequestHead } from './request.ts'
 
 /** Browsers accept a cookie with this prefix only from this very host, and only over HTTPS. */
 const SECURE_PREFIX = '__Host-'
@@ -11,7 +10,7 @@ const SECURE_PREFIX = '__Host-'
 const cookieName = (clusterId: string): string => `synod-${clusterId.slice(0, 8)}`
 
 /** The parameter `ticket`. On a route that does not declare it, the request fails later as with any unknown parameter. */
-export function ticketOf(request: IncomingMessage): PresentedCredentials['ticket'] {
+export function ticketOf(request: RequestHead): PresentedCredentials['ticket'] {
   const { url = '', headers } = request
   if (!url.includes('ticket=')) return undefined
   const text = new URLSearchParams(/\?(.*)/s.exec(url)?.[1]).get('ticket')
@@ -25,7 +24,7 @@ export function ticketOf(request: IncomingMessage): PresentedCredentials['ticket
 }
 
 /** The login cookie. A browser also sends it for pages on other ports and sister domains, where it must not count. */
-export function loginOf(request: IncomingMessage, clusterId: string): string | undefined {
+export function loginOf(request: RequestHead, clusterId: string): string | undefined {
   const { cookie } = request.headers
   if (cookie === undefined || !isOwnPage(request)) return undefined
   const pairs = cookie.split(';').map((pair) => pair.trim())
@@ -42,7 +41,7 @@ export function loginOf(request: IncomingMessage, clusterId: string): string | u
  * Errors: 'origin-not-allowed' for other pages, 'invalid-config' without HTTPS.
  */
 export function loginCookie(
-  request: IncomingMessage,
+  request: RequestHead,
   clusterId: string,
   token: string,
   lifetimeMs: number,
@@ -62,18 +61,18 @@ export function loginCookie(
 }
 
 /** Browsers set both headers themselves, and a page cannot change them. */
-function isOwnPage(request: IncomingMessage): boolean {
+function isOwnPage(request: RequestHead): boolean {
   const { origin, 'sec-fetch-site': site } = request.headers
   if (origin === undefined) return site === 'same-origin'
   return isOwnOrigin(origin, request) && (site === undefined || site === 'same-origin')
 }
 
 /** A proxy may have removed the encryption, but none adds it. */
-function isOwnOrigin(origin: string, { headers: { host }, socket }: IncomingMessage): boolean {
+function isOwnOrigin(origin: string, { headers: { host }, socket }: RequestHead): boolean {
   return origin === `https://${host}` || (origin === `http://${host}` && !('encrypted' in socket))
 }
 
-function isPlainLocal({ headers, socket }: IncomingMessage): boolean {
+function isPlainLocal({ headers, socket }: RequestHead): boolean {
   const isProxied = (headers.forwarded ?? headers['x-forwarded-for']) !== undefined
   return !('encrypted' in socket) && !isProxied && isLoopbackUrl(`http://${headers.host}`)
 }

@@ -1,7 +1,7 @@
-import type { IncomingMessage } from 'node:http'
 import { BlockList, isIP } from 'node:net'
 
 import { plainAddress } from '../../../base/pools/holder.ts'
+import type { RequestHead } from './request.ts'
 
 /** `BlockList.check` takes about a microsecond, so its results are cached. */
 const VERDICTS_MAX = 10_000
@@ -26,7 +26,7 @@ export class ClientAddresses {
    * Each proxy appends the address of its own client to X-Forwarded-For. So the list is true from its end up to the first
    * address that is not a trusted proxy, and the client may have made up the rest.
    */
-  of({ socket, headers }: IncomingMessage): string {
+  of({ socket, headers }: RequestHead): string {
     let address = plainAddress(socket.remoteAddress ?? '')
     const forwarded = this.#hasProxies ? headers['x-forwarded-for'] : undefined
     if (typeof forwarded !== 'string') return address
@@ -40,7 +40,7 @@ export class ClientAddresses {
   }
 
   /** Empty if the client reset the connection before the broker had looked. */
-  peerOf({ socket }: IncomingMessage): string {
+  peerOf({ socket }: RequestHead): string {
     return plainAddress(socket.remoteAddress ?? '')
   }
 

@@ -7,7 +7,7 @@ import type { ApiService } from '../../service/service.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { ClientAddresses } from './client-address.ts'
-import { NO_QUERY } from './request.ts'
+import { NO_QUERY, type RequestHead } from './request.ts'
 
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 /** The paths of probes end like this. */
@@ -38,7 +38,7 @@ export class RequestContext extends Caller {
 
   constructor(
     { service, options, addresses }: GatewayContext,
-    request: IncomingMessage,
+    request: RequestHead,
     account: ConnectionAccount,
   ) {
     const [path, search] = splitTarget(request.url ?? '/')
@@ -63,12 +63,9 @@ export class RequestContext extends Caller {
   }
 }
 
-/** One request and its response. Handlers get it as `c.env`, after its steps have filled it in. */
-export class Exchange extends RequestContext {
-  readonly incoming: IncomingMessage
-  readonly outgoing: ServerResponse
-  /** The client waits for `100 Continue` before it sends the body. */
-  readonly awaitsContinue: boolean
+/** One request, which its steps fill in. */
+export class ApiRequest extends RequestContext {
+  readonly incoming: RequestHead
   /** The route's `access`, with the names in the path. */
   need = PUBLIC
   /** The decoded path parameters, in order. */
@@ -78,6 +75,19 @@ export class Exchange extends RequestContext {
   /** Empty unless the endpoint has `body`. */
   body = NO_BODY
 
+  constructor(gateway: GatewayContext, incoming: RequestHead, account: ConnectionAccount) {
+    super(gateway, incoming, account)
+    this.incoming = incoming
+  }
+}
+
+/** A request of Node's server, and its response. Handlers get it as `c.env`. */
+export class Exchange extends ApiRequest {
+  declare readonly incoming: IncomingMessage
+  readonly outgoing: ServerResponse
+  /** The client waits for `100 Continue` before it sends the body. */
+  readonly awaitsContinue: boolean
+
   constructor(
     gateway: GatewayContext,
     outgoing: ServerResponse,
@@ -85,7 +95,6 @@ export class Exchange extends RequestContext {
     awaitsContinue: boolean,
   ) {
     super(gateway, outgoing.req, account)
-    this.incoming = outgoing.req
     this.outgoing = outgoing
     this.awaitsContinue = awaitsContinue
   }
@@ -118,7 +127,7 @@ export function clusterName({
 }
 
 /** Splits a request target, which may be an absolute URL. */
-function splitTarget(target: string): [path: string, search: string] {
+export function splitTarget(target: string): [path: string, search: string] {
   const local = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?#]*/i, '')
   const mark = local.indexOf('?')
   if (mark === -1) return [local === '' ? '/' : local, '']

@@ -1,10 +1,11 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { ServerResponse } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 
 import { SynodError } from '../../../base/errors.ts'
 import { isLocalhost, isLoopback } from '../../../base/loopback.ts'
 import type { GatewayContext } from './context.ts'
+import type { RequestHead } from './request.ts'
 
 const EXPOSED = [
   'Request-Id',
@@ -62,18 +63,18 @@ export class OriginGuard {
   }
 
   /** Checks an HTTP request and sets the CORS headers of its response. Errors: 'origin-not-allowed'. */
-  admit(request: IncomingMessage, response: ServerResponse): void {
+  admit(request: RequestHead, response?: ServerResponse): void {
     const { origin } = request.headers
     rejectEmbedding(request)
     if (origin === undefined) return this.#checkHost(request)
-    response.setHeader('Vary', 'Origin')
+    response?.setHeader('Vary', 'Origin')
     this.checkOrigin(request)
-    response.setHeader('Access-Control-Allow-Origin', origin)
-    response.setHeader('Access-Control-Expose-Headers', EXPOSED)
+    response?.setHeader('Access-Control-Allow-Origin', origin)
+    response?.setHeader('Access-Control-Expose-Headers', EXPOSED)
     if (this.#gateway.options.console === 'read-only') this.#rejectChangeFromOwnPage(request, origin)
   }
 
-  #rejectChangeFromOwnPage({ method = '', url = '', headers }: IncomingMessage, origin: string): void {
+  #rejectChangeFromOwnPage({ method = '', url = '', headers }: RequestHead, origin: string): void {
     if (['GET', 'HEAD', 'OPTIONS'].includes(method) || CREDENTIALS_PATH.test(url)) return
     if (!isOriginAllowed(origin, headers.host, { ...this.#rules(), allowed: [] })) return
     throw new SynodError('origin-not-allowed', 'The console of this broker is read-only.', {
@@ -82,7 +83,7 @@ export class OriginGuard {
   }
 
   /** Errors: 'origin-not-allowed'. */
-  checkOrigin({ headers, socket, url = '' }: IncomingMessage): void {
+  checkOrigin({ headers, socket, url = '' }: RequestHead): void {
     if (headers.origin === undefined) return
     // Anyone on the network can forge a plain HTTP page of this host, so an HTTPS broker does not take it for its own.
     const ownHost = 'encrypted' in socket && headers.origin.startsWith('http:') ? undefined : headers.host
@@ -109,7 +110,7 @@ export class OriginGuard {
    * Prevents DNS rebinding. Browsers omit Origin on same-origin reads, so a page whose host name now resolves to this
    * broker could read whatever needs no credentials.
    */
-  #checkHost(request: IncomingMessage): void {
+  #checkHost(request: RequestHead): void {
     const { method, headers, socket } = request
     if ((method !== 'GET' && method !== 'HEAD') || headers.host === undefined) return
     if (!mayBeRebound(request, () => this.#rules())) return
@@ -153,7 +154,7 @@ export class OriginGuard {
  * The console's policy trusts the scripts and styles of its own origin, and a producer chooses the type of a record.
  * Errors: 'origin-not-allowed'.
  */
-function rejectEmbedding({ headers, url = '' }: IncomingMessage): void {
+function rejectEmbedding({ headers, url = '' }: RequestHead): void {
   const destination = headers['sec-fetch-dest']
   if (destination === undefined || PASSIVE_DESTINATIONS.includes(destination) || !url.startsWith('/v1/'))
     return
@@ -163,7 +164,7 @@ function rejectEmbedding({ headers, url = '' }: IncomingMessage): void {
 }
 
 /** Over plain HTTP beyond localhost, a browser does not say what a request is for, so `rejectEmbedding` cannot know. */
-export function mayRunAsCode(request: IncomingMessage, contentType = ''): boolean {
+export function mayRunAsCode(request: RequestHead, contentType = ''): boolean {
   return (
     request.headers['sec-fetch-dest'] === undefined && /script|css/i.test(contentType) && isBrowser(request)
   )
@@ -174,7 +175,7 @@ export function mayRunAsCode(request: IncomingMessage, contentType = ''): boolea
  * Sec-Fetch-Mode without Sec-Fetch-Site, which no browser does. Newer versions omit it on plain HTTP beyond loopback. They
  * still write `host` in lower case, which a page cannot make its browser do.
  */
-function isBrowser({ headers, rawHeaders }: IncomingMessage): boolean {
+function isBrowser({ headers, rawHeaders }: RequestHead): boolean {
   if (headers['sec-fetch-site'] !== undefined) return true
   if (headers['sec-fetch-mode'] !== undefined) return false
   if (headers['user-agent']?.startsWith('Mozilla/') === true) return true
@@ -184,7 +185,7 @@ function isBrowser({ headers, rawHeaders }: IncomingMessage): boolean {
 
 /** Responds to OPTIONS, including CORS preflights. The caller has checked the origin. */
 export function sendOptions(
-  request: IncomingMessage,
+  request: RequestHead,
   response: ServerResponse,
   methods: readonly string[],
 ): void {
@@ -233,7 +234,7 @@ const OWN_NAMES = ['localhost', 'host.docker.internal', 'host.containers.interna
  * Whether the request may come from a page whose host name an attacker has pointed at this broker. Programs reach a
  * broker under many names, such as those of a container or a service, so most names count only for browsers.
  */
-export function mayBeRebound(request: IncomingMessage, rules: () => OriginRules): boolean {
+export function mayBeRebound(request: RequestHead, rules: () => OriginRules): boolean {
   const {
     socket,
     headers: { host = '' },

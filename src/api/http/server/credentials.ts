@@ -1,5 +1,3 @@
-import type { IncomingMessage } from 'node:http'
-
 import { SynodError } from '../../../base/errors.ts'
 import { isLoopback } from '../../../base/loopback.ts'
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
@@ -10,15 +8,16 @@ import { admit, type Terms } from '../../service/gate.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { withoutPort } from './client-address.ts'
 import { clientCertificateOf } from './client-certificate.ts'
+import type { RequestHead } from './request.ts'
 
 /** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
 export class RequestCredentials implements PresentedCredentials {
   readonly address: string
-  readonly #request: IncomingMessage
+  readonly #request: RequestHead
   readonly #clusterId: string
 
   /** Only `login` needs the cluster's id. */
-  constructor(request: IncomingMessage, address: string, clusterId = '') {
+  constructor(request: RequestHead, address: string, clusterId = '') {
     this.address = address
     this.#clusterId = clusterId
     this.#request = request
@@ -68,16 +67,12 @@ export class RequestCredentials implements PresentedCredentials {
 }
 
 /** Like `admit`, with the credentials of an HTTP request. */
-export function admitRequest(
-  caller: Caller,
-  request: IncomingMessage,
-  terms: Terms,
-): Promise<void> | undefined {
+export function admitRequest(caller: Caller, request: RequestHead, terms: Terms): Promise<void> | undefined {
   return admit(caller, new RequestCredentials(request, caller.address, caller.ports.cluster.clusterId), terms)
 }
 
 /** URLs end up in logs and browser histories, and `?key=` would even store the secret. Errors: 'invalid-parameter'. */
-export function rejectCredentialsInUrl({ url = '' }: IncomingMessage): void {
+export function rejectCredentialsInUrl({ url = '' }: RequestHead): void {
   if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
   throw new SynodError('invalid-parameter', 'The URL contains a key or a token.', {
     hint: 'Send it as `Authorization: Bearer …`, or exchange it for a ticket. Proxies log URLs, so consider revoking this one.',

@@ -1,5 +1,3 @@
-import type { IncomingMessage } from 'node:http'
-
 import { SynodError } from '../../../base/errors.ts'
 import { auditError } from '../../service/audit.ts'
 import { ClientGone } from '../../service/caller.ts'
@@ -7,6 +5,7 @@ import { chargeFailure } from '../../service/gate.ts'
 import { toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from './credentials.ts'
+import type { RequestHead } from './request.ts'
 
 /** How an error reaches the client. */
 export interface Rejection {
@@ -19,7 +18,7 @@ export interface Rejection {
 /** Records the error of a request or a handshake in the audit log, and sends it as a problem. Never rejects. */
 export async function rejectRequest(
   context: RequestContext,
-  { headers }: IncomingMessage,
+  { headers }: RequestHead,
   { error, send, abort }: Rejection,
 ): Promise<void> {
   const reported = await chargeFailure(context, error)

@@ -3,6 +3,12 @@ import type { IncomingMessage } from 'node:http'
 import { unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
 
+/** What the gateway reads of a request, apart from its body. Node's server and the fast path both provide it. */
+export type RequestHead = Pick<
+  IncomingMessage,
+  'method' | 'url' | 'httpVersion' | 'headers' | 'rawHeaders' | 'socket'
+>
+
 export type Query = ReadonlyMap<string, string>
 
 export const NO_QUERY: Query = new Map()
@@ -80,7 +86,7 @@ export function hasBody(request: IncomingMessage): boolean {
 }
 
 /** Errors: 'unsupported-media-type' for a compressed body. The gateway never decompresses. */
-export function checkEncoding({ headers }: IncomingMessage): void {
+export function checkEncoding({ headers }: RequestHead): void {
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding.trim().toLowerCase() === 'identity') return
   throw new SynodError('unsupported-media-type', `The body has the encoding '${encoding.slice(0, 100)}'.`, {

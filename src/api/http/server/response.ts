@@ -10,11 +10,13 @@ import type { Exchange, RequestContext } from './context.ts'
 import { AccountedResponse } from './http-connection.ts'
 import { hasBody } from './request.ts'
 
-export interface FullResponse {
+export interface FullResponse<Body = string | Uint8Array> {
   readonly status: number
   readonly headers: OutgoingHttpHeaders
-  readonly body: string | Uint8Array
+  readonly body: Body
 }
+
+export type TextResponse = FullResponse<string>
 
 /** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
 export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders {
@@ -26,11 +28,22 @@ export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders
   }
 }
 
+/** CORS does not stop another site from embedding a response. Only a GET can be embedded, so receipts omit these. */
+const NO_EMBEDDING = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Frame-Options': 'DENY' }
+
 export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
-  for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value!)
-  // CORS does not stop another site from embedding a response. Only a GET can be embedded, so produces omit these.
-  response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
-  response.setHeader('X-Frame-Options', 'DENY')
+  for (const [name, value] of Object.entries({ ...commonHeaders(context), ...NO_EMBEDDING }))
+    response.setHeader(name, value!)
+}
+
+/** What `setCommonHeaders` and `sendProblem` send to a request whose body has arrived. */
+export function problemResponse(context: RequestContext, problem: Problem): TextResponse {
+  const headers = { ...commonHeaders(context), ...NO_EMBEDDING, ...problemHeaders(problem) }
+  return { status: problem.status, headers, body: problemText(problem) }
+}
+
+function problemText(problem: Problem): string {
+  return escapeLineSeparators(JSON.stringify(problem))
 }
 
 /** Sends a complete response, and adds its length to `headers`. For HEAD, Node omits the body. */
@@ -71,7 +84,7 @@ export function sendProblem(
   limits: GatewayOptions,
 ): void {
   if (response.headersSent || response.destroyed) return
-  const body = escapeLineSeparators(JSON.stringify(problem))
+  const body = problemText(problem)
   const headers = problemHeaders(problem)
   const isBodyComing = hasBody(request) && !request.complete
   if (!isBodyComing) return sendResponse(response, { status: problem.status, headers, body })
@@ -168,18 +181,28 @@ export function leaderAddress(
   return url === undefined ? undefined : `${url.replace(/\/$/, '')}${path}?${search}`
 }
 
-/** Redirects to `leaderAddress`. Returns false, without responding, if there is none. */
+/** The redirect to `leaderAddress`, if there is one. */
+export function redirection(
+  context: RequestContext,
+  query: RedirectQuery,
+  topic: Topic,
+  partitions: Iterable<number>,
+): TextResponse | undefined {
+  const location = leaderAddress(context, query, topic, partitions)
+  if (location === undefined) return undefined
+  return { status: 307, headers: { ...commonHeaders(context), Location: location }, body: '' }
+}
+
+/** Sends the `redirection`. Returns false, without responding, if there is none. */
 export function redirected(
   exchange: Exchange,
   query: RedirectQuery,
   topic: Topic,
   partitions: Iterable<number>,
 ): boolean {
-  const location = leaderAddress(exchange, query, topic, partitions)
-  if (location === undefined) return false
-  const headers = { ...commonHeaders(exchange), Location: location }
-  sendResponse(exchange.outgoing, { status: 307, headers, body: '' })
-  return true
+  const response = redirection(exchange, query, topic, partitions)
+  if (response !== undefined) sendResponse(exchange.outgoing, response)
+  return response !== undefined
 }
 
 /** Like `redirected`, for a request whose body is still unread. The body is discarded. */

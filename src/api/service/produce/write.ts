@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
-import { hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
+import { hasCode, rejectInternalTopic, requireLevel, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
@@ -48,6 +48,12 @@ export class ProduceRequest {
     this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
   }
 
+  /** Saves the wait of `findTopic` if this broker knows the topic. Errors: 'internal-topic'. */
+  knownTopic(): Topic | undefined {
+    rejectInternalTopic(this.#need.topic)
+    return this.#caller.ports.topics.known(this.#need.topic)
+  }
+
   /** Errors: those of `findOrCreateTopic`. */
   findTopic(): Promise<Topic> {
     return findOrCreateTopic(this.#caller, this.#need.topic)
@@ -74,19 +80,21 @@ export function appendParts(
 ): Promise<readonly PartOutcome[]> {
   return new Promise((resolve) => {
     caller.authorize({ rule: 'produce', topic: topic.name })
-    const { ports, options: limits, meter } = caller
+    const { service, ports, options: limits, meter } = caller
     const outcomes: PartOutcome[] = []
     let pendingCount = parts.length
     const timeoutMs = limits.produceTimeoutMs + DEADLINE_GRACE_MS
-    const giveUp = (): void => resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs)))
-    // The timer must not keep a stopped broker's process alive.
-    const timer = setTimeout(giveUp, timeoutMs).unref()
     const startedAtMs = performance.now()
+    const running = {
+      dueMs: startedAtMs + timeoutMs,
+      giveUp: () => resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs))),
+    }
+    service.appends.add(running)
     const settle = (index: number, outcome: PartOutcome): void => {
       limits.stages.append(performance.now() - startedAtMs)
       outcomes[index] = outcome
       if (--pendingCount > 0) return
-      clearTimeout(timer)
+      service.appends.delete(running)
       resolve(outcomes)
     }
     const { idempotency, expectedOffset, acks } = options

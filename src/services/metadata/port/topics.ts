@@ -12,6 +12,8 @@ export interface Topics {
    * `linearizable` it always asks, so that it also notices a deletion. Errors: 'no-leader', 'no-quorum'.
    */
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
+  /** The topic as this broker knows it, which may be an internal one. */
+  known(name: string): Topic | undefined
   /** Calls the listener with the topic now, and after each change of its settings or partition count. The result ends that. */
   watch(name: string, listener: (topic: Topic) => void): () => void
   list(query: TopicQuery): readonly Topic[]

@@ -72,6 +72,7 @@ export async function openGateway(
     metrics: () => Promise.resolve('synod_up 1\n'),
     log: { info: () => undefined, warn: () => undefined, error: (fields) => void logged.push(fields) },
     ingestSilenceMs: 10,
+    fastPath: process.env['SYNOD_FAST_PATH'] !== 'false',
     ...options,
   })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })

@@ -1,0 +1,108 @@
+import { STATUS_CODES } from 'node:http'
+import type { Socket } from 'node:net'
+
+import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
+import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
+import type { GatewayOptions } from '../options.ts'
+import type { TextResponse } from '../server/response.ts'
+import { FastConnection, type FastHost } from './fast-connection.ts'
+
+/** A request that is incomplete at two checks in a row goes to Node's server, where the time limits apply. */
+const WAITING_CHECK_MS = 100
+
+/** Serves simple produce requests without Node's HTTP server. See DESIGN.md. */
+export class FastPath implements FastHost {
+  isClosing = false
+  readonly #dispatcher: Dispatcher
+  readonly #options: GatewayOptions
+  readonly #connections = new Set<FastConnection>()
+  /** True for those that the latest check has seen. */
+  readonly #waiting = new Map<FastConnection, boolean>()
+  #timer: NodeJS.Timeout | undefined
+  /** The last lines of each response's head, and the second that they name. */
+  #headEnd = { second: 0, text: '' }
+
+  constructor(dispatcher: Dispatcher, options: GatewayOptions) {
+    this.#dispatcher = dispatcher
+    this.#options = options
+  }
+
+  /** Whether a produce still waits for its response. */
+  get hasPendingWrite(): boolean {
+    for (const { isBusy } of this.#connections) if (isBusy) return true
+    return false
+  }
+
+  /** Takes a new connection. `serveHttp` passes it to Node's server. */
+  take(socket: Socket, account: ConnectionAccount, serveHttp: () => void): void {
+    const connection = new FastConnection(this, socket, account, serveHttp)
+    this.#connections.add(connection)
+    this.setWaiting(connection, true)
+    connection.start()
+  }
+
+  targetOf(url: string): ProduceTarget | undefined {
+    return this.#dispatcher.produceTargetOf(url)
+  }
+
+  dispatch(request: WholeRequest): void {
+    this.#dispatcher.dispatchWhole(request)
+  }
+
+  /** The bytes that Node's server would send. No header value can contain a line break, because no simple request does. */
+  textOf({ status, headers, body }: TextResponse): string {
+    let head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`
+    for (const name in headers) head += `${name}: ${headers[name] as string}\r\n`
+    const second = Math.floor(Date.now() / 1_000)
+    if (second !== this.#headEnd.second) {
+      const date = new Date(second * 1_000).toUTCString()
+      const timeout = Math.floor(this.#options.keepAliveMs / 1_000)
+      this.#headEnd = {
+        second,
+        text: `Date: ${date}\r\nConnection: keep-alive\r\nKeep-Alive: timeout=${timeout}\r\n\r\n`,
+      }
+    }
+    return `${head}Content-Length: ${Buffer.byteLength(body)}\r\n${this.#headEnd.text}${body}`
+  }
+
+  setWaiting(connection: FastConnection, isWaiting: boolean): void {
+    if (!isWaiting) return void this.#waiting.delete(connection)
+    if (!this.#waiting.has(connection)) this.#waiting.set(connection, false)
+    this.#timer ??= setInterval(() => this.#checkWaiting(), WAITING_CHECK_MS).unref()
+  }
+
+  forget(connection: FastConnection): void {
+    this.#connections.delete(connection)
+    this.#waiting.delete(connection)
+  }
+
+  /** Ends connections that have been idle for `keepAliveMs`. Call it every `sweepMs`. */
+  sweep(): void {
+    const { keepAliveMs, sweepMs } = this.#options
+    for (const connection of this.#connections) {
+      const isIdle = !connection.isBusy && !this.#waiting.has(connection)
+      if (isIdle && connection.idleCount++ * sweepMs > keepAliveMs) connection.abort()
+    }
+  }
+
+  /** Begins a shutdown. Requests that have not been dispatched yet go to Node's server. */
+  closeIdleConnections(): void {
+    this.isClosing = true
+    for (const connection of this.#waiting.keys()) connection.handOver()
+    for (const connection of this.#connections) if (!connection.isBusy) connection.close()
+  }
+
+  closeAllConnections(): void {
+    for (const connection of this.#connections) connection.abort()
+  }
+
+  #checkWaiting(): void {
+    for (const [connection, wasSeen] of this.#waiting) {
+      if (wasSeen) connection.handOver()
+      else this.#waiting.set(connection, true)
+    }
+    if (this.#waiting.size > 0) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+}
