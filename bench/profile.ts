@@ -38,7 +38,7 @@ async function main(): Promise<void> {
     partitions,
   } = benchOptions({ seconds: 5, records: 1, 'in-flight': 64, partitions: 1 }).counts
   const folder = await mkdtemp(join(tmpdir(), 'synod-profile-'))
-  Inspector.allow()
+  Inspector.allow(folder)
   const synod = await startSynod(folder, new Bodies(folder), MAIN_IN_MODULES)
   try {
     const topic = await synod.on(partitions)
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
     await topic.load({ ...work, seconds: WARM_UP_SECONDS })
     const used = synod.pids.map((pid, index) => cpuSeconds([pid]) - before[index]!)
     const leader = synod.pids[used.indexOf(Math.max(...used))]!
-    const inspector = await Inspector.open(leader)
+    const inspector = await Inspector.open(folder, leader)
     await inspector.ask('Profiler.enable')
     await inspector.ask('Profiler.setSamplingInterval', { interval: SAMPLE_US })
     await inspector.ask('Profiler.start')

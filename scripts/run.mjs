@@ -79,6 +79,7 @@ const PROGRAMS = {
       'bench/floods/tls-storm',
       '2,000 TLS handshakes at once: the longest gap between heartbeats',
     ],
+    work: ['bench/work/main', 'function calls and allocated bytes per record, against the recorded figures'],
   },
   generate: {
     api: [

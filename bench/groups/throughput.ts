@@ -3,7 +3,7 @@ import { WebSocket } from 'ws'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
 import { call } from '../../test/system/api.ts'
 import { cpuSeconds, pidsOf } from '../support/processes.ts'
-import { Connection, fillTopic, put, spread } from './workers.ts'
+import { Connection, deliveryOf, fillTopic, put, spread } from './workers.ts'
 
 const JOBS = '/v1/topics/jobs'
 const SESSIONS = 6
@@ -49,7 +49,7 @@ async function fetchAll(url: string, group: string, limit: number): Promise<void
   const connection = new Connection(url)
   for (let done: string | undefined = ''; done !== undefined;) {
     const body = await connection.post(`${JOBS}/groups/${group}/fetch?limit=${limit}&wait=0s&done=${done}`)
-    done = /"delivery":"([^"]+)"/.exec(body.toString('latin1', 0, 300))?.[1]
+    done = deliveryOf(body)
   }
   connection.close()
 }

@@ -9,6 +9,7 @@ export async function put(url: string, path: string, body: object): Promise<void
 
 /** One keep-alive connection with one request at a time. It costs far less than `fetch`, which would compete for the CPU. */
 export class Connection {
+  readonly opened: Promise<void>
   readonly #socket: Socket
   #received: Buffer = Buffer.alloc(0)
   #pending: { resolve(body: Buffer): void; reject(error: Error): void } | undefined
@@ -16,15 +17,21 @@ export class Connection {
   constructor(url: string) {
     const { hostname, port } = new URL(url)
     this.#socket = connect({ host: hostname, port: Number(port), noDelay: true })
+    this.opened = new Promise((resolve) => this.#socket.once('connect', resolve))
     this.#socket.on('data', (data: Buffer) => this.#read(data))
     this.#socket.on('error', (error) => this.#pending?.reject(error))
   }
 
   /** Rejects unless the status is 2xx. */
   post(path: string, body = ''): Promise<Buffer> {
-    this.#socket.write(
+    return this.send(
       `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
     )
+  }
+
+  /** Like `post`, for a whole request. */
+  send(request: string | Buffer): Promise<Buffer> {
+    this.#socket.write(request)
     return new Promise((resolve, reject) => (this.#pending = { resolve, reject }))
   }
 
@@ -41,6 +48,11 @@ export class Connection {
     if (response.status < 300) this.#pending?.resolve(body)
     else this.#pending?.reject(new Error(body.toString()))
   }
+}
+
+/** The id of the delivery in the response to a fetch, found without parsing its records. */
+export function deliveryOf(body: Buffer): string | undefined {
+  return /"delivery":"([^"]+)"/.exec(body.toString('latin1', 0, 300))?.[1]
 }
 
 /** Creates a topic with `count` records of `bytes` each, spread over six partitions. */

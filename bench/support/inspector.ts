@@ -1,7 +1,10 @@
 import { WebSocket } from 'ws'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { within } from '../../test/support/eventually.ts'
 
-const TRIES_MAX = 200
+const OPEN_MS = 30_000
 
 /** Node's inspector of another process, on loopback. */
 export class Inspector {
@@ -17,28 +20,26 @@ export class Inspector {
     })
   }
 
-  /** Brokers ignore SIGUSR1. Those started after this call open their inspector on it. */
-  static allow(): void {
-    const hook = "import { open } from 'node:inspector'; process.on('SIGUSR1', () => open())"
+  /** Brokers ignore SIGUSR1. Those started after this call open their inspector on it, and write its URL into the folder. */
+  static allow(folder: string): void {
+    const hook = `import { open, url } from 'node:inspector'
+      import { writeFileSync } from 'node:fs'
+      process.on('SIGUSR1', () => {
+        open(0)
+        writeFileSync(${JSON.stringify(join(folder, 'inspector-'))} + process.pid, url())
+      })`
     process.env['NODE_OPTIONS'] =
       `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(hook)}`
   }
 
-  /** Opens the inspector of a child process on the default port, which must be free. */
-  static async open(pid: number): Promise<Inspector> {
+  /** Opens the inspector of a broker that was started after `allow(folder)`. */
+  static open(folder: string, pid: number): Promise<Inspector> {
     process.kill(pid, 'SIGUSR1')
-    for (let tries = 1; ; tries++) {
-      try {
-        const answer = await fetch('http://127.0.0.1:9229/json')
-        const [target] = (await answer.json()) as { webSocketDebuggerUrl: string }[]
-        const socket = new WebSocket(target!.webSocketDebuggerUrl)
-        await new Promise((resolve, reject) => socket.once('open', resolve).once('error', reject))
-        return new Inspector(socket)
-      } catch (error) {
-        if (tries === TRIES_MAX) throw error
-        await sleep(50)
-      }
-    }
+    return within(OPEN_MS, async () => {
+      const socket = new WebSocket(await readFile(join(folder, `inspector-${pid}`), 'utf8'))
+      await once(socket, 'open')
+      return new Inspector(socket)
+    })
   }
 
   ask(method: string, params: object = {}): Promise<unknown> {

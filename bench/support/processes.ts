@@ -22,6 +22,10 @@ export function ownMiB(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + memoryOf(pid).own / 2 ** 20, 0)
 }
 
+export function parentOf(pid: number): number {
+  return Number(processStat(pid)[1])
+}
+
 function processStat(pid: number): readonly string[] {
   const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
   return text.slice(text.lastIndexOf(')') + 2).split(' ')
