@@ -5,15 +5,52 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Writes a safe integer as u64. */
-export function writeU64(buffer: Buffer, value: number, at: number): void {
-  invariant(Number.isSafeInteger(value) && value >= 0, 'A u64 must be a non-negative safe integer.', value)
-  buffer.writeUInt32BE(Math.floor(value / 2 ** 32), at)
-  buffer.writeUInt32BE(value % 2 ** 32, at + 4)
+// Big-endian numbers. Like Buffer's methods, these throw a RangeError for a value or position that does not fit, and
+// the writers return the position after the number. Buffer's methods make up to seven nested calls for those checks.
+
+export function writeU16(buffer: Uint8Array, value: number, at: number): number {
+  if (value < 0 || value > 0xffff || at < 0 || at + 2 > buffer.length) throw cannotWrite('u16', value, at)
+  buffer[at] = value >>> 8
+  buffer[at + 1] = value
+  return at + 2
 }
 
-export function readU64(buffer: Buffer, at: number): number {
-  return buffer.readUInt32BE(at) * 2 ** 32 + buffer.readUInt32BE(at + 4)
+export function writeU32(buffer: Uint8Array, value: number, at: number): number {
+  if (value < 0 || value > 0xffff_ffff || at < 0 || at + 4 > buffer.length)
+    throw cannotWrite('u32', value, at)
+  buffer[at] = value >>> 24
+  buffer[at + 1] = value >>> 16
+  buffer[at + 2] = value >>> 8
+  buffer[at + 3] = value
+  return at + 4
+}
+
+/** Writes a safe integer as u64. */
+export function writeU64(buffer: Uint8Array, value: number, at: number): number {
+  invariant(Number.isSafeInteger(value) && value >= 0, 'A u64 must be a non-negative safe integer.', value)
+  return writeU32(buffer, value >>> 0, writeU32(buffer, Math.floor(value / 2 ** 32), at))
+}
+
+export function readU16(buffer: Uint8Array, at: number): number {
+  if (at < 0 || at + 2 > buffer.length) throw cannotRead('u16', at)
+  return (buffer[at]! << 8) | buffer[at + 1]!
+}
+
+export function readU32(buffer: Uint8Array, at: number): number {
+  if (at < 0 || at + 4 > buffer.length) throw cannotRead('u32', at)
+  return ((buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!) >>> 0
+}
+
+export function readU64(buffer: Uint8Array, at: number): number {
+  return readU32(buffer, at) * 2 ** 32 + readU32(buffer, at + 4)
+}
+
+function cannotWrite(type: string, value: number, at: number): RangeError {
+  return new RangeError(`The value ${value} does not fit a ${type} at byte ${at}.`)
+}
+
+function cannotRead(type: string, at: number): RangeError {
+  return new RangeError(`The data has no ${type} at byte ${at}.`)
 }
 
 /** The bytes are truncated or invalid. The transport closes the lane on which they arrived. */
@@ -36,15 +73,15 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#bytes.readUInt8(this.#advance(1))
+    return this.#bytes[this.#advance(1)]!
   }
 
   u16(): number {
-    return this.#bytes.readUInt16BE(this.#advance(2))
+    return readU16(this.#bytes, this.#advance(2))
   }
 
   u32(): number {
-    return this.#bytes.readUInt32BE(this.#advance(4))
+    return readU32(this.#bytes, this.#advance(4))
   }
 
   /** Limited to safe integers. */
@@ -125,20 +162,21 @@ export class ByteWriter {
   }
 
   u8(value: number): void {
-    this.#position = this.#room(1).writeUInt8(value, this.#position)
+    if (value < 0 || value > 0xff) throw cannotWrite('u8', value, this.#position)
+    const block = this.#room(1)
+    block[this.#position++] = value
   }
 
   u16(value: number): void {
-    this.#position = this.#room(2).writeUInt16BE(value, this.#position)
+    this.#position = writeU16(this.#room(2), value, this.#position)
   }
 
   u32(value: number): void {
-    this.#position = this.#room(4).writeUInt32BE(value, this.#position)
+    this.#position = writeU32(this.#room(4), value, this.#position)
   }
 
   u64(value: number): void {
-    writeU64(this.#room(8), value, this.#position)
-    this.#position += 8
+    this.#position = writeU64(this.#room(8), value, this.#position)
   }
 
   boolean(value: boolean): void {

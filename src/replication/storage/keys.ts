@@ -1,5 +1,12 @@
 import { crc32 } from 'node:zlib'
-import { asBuffer, MalformedBytesError, readU64, writeU64 } from '../../base/codec/bytes.ts'
+import {
+  asBuffer,
+  MalformedBytesError,
+  readU32,
+  readU64,
+  writeU32,
+  writeU64,
+} from '../../base/codec/bytes.ts'
 import { fromBytes, toBytes, type Layout } from '../../base/codec/layout.ts'
 import type { KeyRange } from './key-value.ts'
 
@@ -84,7 +91,7 @@ export const locationKey = (group: number, baseOffset: number): Buffer =>
 export function checkpointKey(group: number, slot: number, part: number): Buffer {
   const key = groupKey(INDEX_TAG.CHECKPOINT, group, 12)
   writeU64(key, slot, GROUP_KEY_BYTES)
-  key.writeUInt32BE(part, GROUP_KEY_BYTES + 8)
+  writeU32(key, part, GROUP_KEY_BYTES + 8)
   return key
 }
 
@@ -123,7 +130,7 @@ export const SEAL_BYTES = 4
  * key. `end` excludes trailing bytes that have their own checksums.
  */
 export function seal(key: Uint8Array, value: Buffer, end = value.length): Buffer {
-  value.writeUInt32BE(sealOf(key, value, end), 0)
+  writeU32(value, sealOf(key, value, end), 0)
   return value
 }
 
@@ -132,7 +139,7 @@ export function isSealed(key: Uint8Array, value: Buffer, end = value.length): bo
     value.length >= SEAL_BYTES &&
     end >= SEAL_BYTES &&
     end <= value.length &&
-    value.readUInt32BE(0) === sealOf(key, value, end)
+    readU32(value, 0) === sealOf(key, value, end)
   )
 }
 

@@ -1,5 +1,15 @@
 import { crc32 } from 'node:zlib'
-import { asBuffer, readU64, writeU64, ByteReader, ByteWriter } from '../../../base/codec/bytes.ts'
+import {
+  asBuffer,
+  ByteReader,
+  ByteWriter,
+  readU16,
+  readU32,
+  readU64,
+  writeU16,
+  writeU32,
+  writeU64,
+} from '../../../base/codec/bytes.ts'
 import { toBytes } from '../../../base/codec/layout.ts'
 import {
   ENTRY_HEADER_BYTES,
@@ -137,8 +147,8 @@ export function encodePersist(
   const value = Buffer.allocUnsafe(length)
   const kind = isRepair ? RECORD_KIND.REPAIR : RECORD_KIND.PERSIST
   writeFixed(value, { headerLength, kind, group, firstLsn })
-  value.writeUInt16BE(stateLength, 22)
-  value.writeUInt32BE(entries.length, 24)
+  writeU16(value, stateLength, 22)
+  writeU32(value, entries.length, 24)
   writeU64(value, entries[0]?.slot ?? 0, 28)
   writeU64(value, known, 36)
   stateBytes?.copy(value, FIXED_BYTES)
@@ -156,8 +166,8 @@ function encodeRows(key: Uint8Array, group: GroupId, firstLsn: number, rows: Row
   const length = FIXED_BYTES + rows.bytes.length
   const value = Buffer.allocUnsafe(length)
   writeFixed(value, { headerLength: length, kind: RECORD_KIND.ROWS, group, firstLsn })
-  value.writeUInt16BE(0, 22)
-  value.writeUInt32BE(rows.part, 24)
+  writeU16(value, 0, 22)
+  writeU32(value, rows.part, 24)
   writeU64(value, rows.slot, 28)
   // No commit index: the log that this checkpoint belongs to may begin only with the next record.
   writeU64(value, 0, 36)
@@ -190,20 +200,20 @@ export function encodeStart(key: Uint8Array): Buffer {
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord | undefined {
   const value = asBuffer(bytes)
   if (value.length <= VERSION_AT) return undefined
-  const headerLength = value.readUInt32BE(4)
+  const headerLength = readU32(value, 4)
   if (headerLength <= VERSION_AT || !isSealed(key, value, headerLength)) return undefined
   if (value[VERSION_AT] !== VERSION) {
     throw new DataFolderError(
       `The journal has records of version ${value[VERSION_AT]}, but this Synod reads only version ${VERSION}: start the version of Synod that wrote this data folder.`,
     )
   }
-  const group = (value.readUInt16BE(44) * 2 ** 32 + value.readUInt32BE(10)) as GroupId
+  const group = (readU16(value, 44) * 2 ** 32 + readU32(value, 10)) as GroupId
   const firstLsn = readU64(value, 14)
   if (value[9] === RECORD_KIND.START) return { kind: 'start' }
   if (value[9] === RECORD_KIND.DELETION)
     return { kind: 'deletion', group, firstLsn, minConfiguration: readU64(value, 28) }
-  const stateLength = value.readUInt16BE(22)
-  const count = value.readUInt32BE(24)
+  const stateLength = readU16(value, 22)
+  const count = readU32(value, 24)
   const firstSlot = readU64(value, 28)
   if (value[9] === RECORD_KIND.ROWS) {
     if (headerLength !== value.length) return undefined
@@ -251,10 +261,10 @@ function writeFixed(
     readonly firstLsn: number
   },
 ): void {
-  value.writeUInt32BE(head.headerLength, 4)
+  writeU32(value, head.headerLength, 4)
   value[VERSION_AT] = VERSION
   value[9] = head.kind
-  value.writeUInt32BE(head.group % 2 ** 32, 10)
+  writeU32(value, head.group % 2 ** 32, 10)
   writeU64(value, head.firstLsn, 14)
-  value.writeUInt16BE(Math.floor(head.group / 2 ** 32), 44)
+  writeU16(value, Math.floor(head.group / 2 ** 32), 44)
 }

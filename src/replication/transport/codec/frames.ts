@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { ByteReader, ByteWriter, MalformedBytesError, readU32, writeU32 } from '../../../base/codec/bytes.ts'
 import { ranged, branded, listOf, oneOf, struct, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import type { Message, MessageKind } from '../../../consensus/paxos/messages.ts'
 import { DIGEST_POSITIONS_MAX, type AppliedPosition, type Digest } from '../../digest.ts'
@@ -68,7 +68,7 @@ export function encodeFrame<Payload>(
   const chunks = writer.finish()
   const first = chunks[0]
   invariant(first !== undefined && first.length >= FRAME_HEADER_BYTES, 'A frame begins with its header.')
-  first.writeUInt32BE(byteLength - LENGTH_BYTES, 0)
+  writeU32(first, byteLength - LENGTH_BYTES, 0)
   return { chunks, byteLength }
 }
 
@@ -90,14 +90,14 @@ export function* framesOf(flush: Buffer): Generator<ReceivedFrame> {
   while (position < flush.length) {
     if (flush.length - position < FRAME_HEADER_BYTES)
       throw new MalformedBytesError('A flush ends within a header.')
-    const length = flush.readUInt32BE(position)
+    const length = readU32(flush, position)
     const end = position + LENGTH_BYTES + length
     if (length < FRAME_HEADER_BYTES - LENGTH_BYTES || length > FRAME_BYTES_MAX || end > flush.length) {
       throw new MalformedBytesError(`A frame announces ${length} bytes in a flush of ${flush.length}.`)
     }
     yield {
-      group: groupId(flush.readUInt32BE(position + LENGTH_BYTES)),
-      type: flush.readUInt8(position + FRAME_HEADER_BYTES - 1),
+      group: groupId(readU32(flush, position + LENGTH_BYTES)),
+      type: flush[position + FRAME_HEADER_BYTES - 1]!,
       payload: flush.subarray(position + FRAME_HEADER_BYTES, end),
     }
     position = end

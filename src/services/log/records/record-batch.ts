@@ -1,6 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer'
 import { crc32 } from 'node:zlib'
-import { asBuffer } from '../../../base/codec/bytes.ts'
+import { asBuffer, readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { CommittedBatch, Idempotency, LogPlace, RecordDraft, StoredRecord } from '../port/record.ts'
@@ -91,7 +91,7 @@ export function encodeBatch(draft: BatchDraft): Buffer {
   const body = Buffer.allocUnsafe(total)
   let at = writeHeader(body, draft)
   invariant(at === contentStart, 'A batch header has the computed length.')
-  for (const length of lengths) at = body.writeUInt32BE(length, at)
+  for (const length of lengths) at = writeU32(body, length, at)
   for (const record of records) at = writeRecord(body, record, at)
   invariant(at === total, 'A batch has the computed length.')
   return body
@@ -142,7 +142,7 @@ function writeHeader(
     (idempotency === undefined ? 0 : idempotency.kind === 'producer' ? BY_PRODUCER : BY_KEY) |
     (expectedOffset === undefined ? 0 : EXPECTS_OFFSET)
   setAppendedAt(body, appendedAtMs)
-  let at = body.writeUInt16BE(records.length, COUNT_AT)
+  let at = writeU16(body, records.length, COUNT_AT)
   if (idempotency?.kind === 'producer') {
     if (idempotency.gaps === true) body[1] |= WITH_GAPS
     const length = body.write(idempotency.id, at + 1)
@@ -150,7 +150,7 @@ function writeHeader(
     at = writeInt53(body, idempotency.seq, writeInt53(body, idempotency.epoch, at + 1 + length))
   } else if (idempotency?.kind === 'key') {
     const length = body.write(idempotency.key, at + 2)
-    body.writeUInt16BE(length, at)
+    writeU16(body, length, at)
     body.set(idempotency.fingerprint, at + 2 + length)
     at += 2 + length + FINGERPRINT_BYTES
   }
@@ -164,11 +164,20 @@ export function isPlainBatch(body: Uint8Array): boolean {
   return body[0] === VERSION && body[1] === 0
 }
 
+/** For a batch that `encodeBatch` has made or `peekBatch` has checked. */
+export function recordCountOf(body: Uint8Array): number {
+  return readU16(body, COUNT_AT)
+}
+
 /** Concatenates plain batches in order. Together they must fit the limits of one batch. */
 export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
   const sources = bodies.map(asBuffer)
-  const recordCount = sources.reduce((sum, source) => sum + source.readUInt16BE(COUNT_AT), 0)
-  const total = sources.reduce((sum, source) => sum + source.length - BATCH_FIXED_BYTES, BATCH_FIXED_BYTES)
+  let recordCount = 0
+  let total = BATCH_FIXED_BYTES
+  for (const source of sources) {
+    recordCount += recordCountOf(source)
+    total += source.length - BATCH_FIXED_BYTES
+  }
   invariant(
     recordCount <= RECORDS_PER_BATCH_MAX && total <= BATCH_BYTES_MAX,
     'A joined batch is within the bounds.',
@@ -177,12 +186,12 @@ export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
   body[0] = VERSION
   body[1] = 0
   setAppendedAt(body, 0)
-  let lengthsAt = body.writeUInt16BE(recordCount, COUNT_AT)
+  let lengthsAt = writeU16(body, recordCount, COUNT_AT)
   let at = lengthsAt + 4 * recordCount
   for (const source of sources) {
     invariant(isPlainBatch(source), 'Only plain batches are joined.')
-    const recordsAt = BATCH_FIXED_BYTES + 4 * source.readUInt16BE(COUNT_AT)
-    lengthsAt += source.copy(body, lengthsAt, BATCH_FIXED_BYTES, recordsAt)
+    const recordsAt = BATCH_FIXED_BYTES + 4 * recordCountOf(source)
+    for (let from = BATCH_FIXED_BYTES; from < recordsAt; from++) body[lengthsAt++] = source[from]!
     at += source.copy(body, at, recordsAt)
   }
   return body
@@ -220,7 +229,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has invalid flags.')
   requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
-  const recordCount = bytes.readUInt16BE(COUNT_AT)
+  const recordCount = readU16(bytes, COUNT_AT)
   requireForm(
     recordCount >= 1 && recordCount <= RECORDS_PER_BATCH_MAX,
     'A batch has an invalid number of records.',
@@ -238,7 +247,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
     at += 17 + length
   } else if (flags & BY_KEY) {
     requireForm(at + 2 <= bytes.length, 'A batch ends in its key.')
-    const length = bytes.readUInt16BE(at)
+    const length = readU16(bytes, at)
     const key = readName(bytes, at + 2, length, IDEMPOTENCY_KEY_BYTES_MAX)
     at += 2 + length + FINGERPRINT_BYTES
     requireForm(at <= bytes.length, 'A batch ends in its fingerprint.')
@@ -268,7 +277,7 @@ function readName(bytes: Buffer, at: number, length: number, bytesMax: number): 
 function checkLengths(bytes: Buffer, contentStart: number, recordCount: number): void {
   let end = contentStart + 4 * recordCount
   requireForm(end <= bytes.length, 'A batch ends in its record lengths.')
-  for (let at = contentStart, last = end; at < last; at += 4) end += bytes.readUInt32BE(at)
+  for (let at = contentStart, last = end; at < last; at += 4) end += readU32(bytes, at)
   requireForm(end === bytes.length, 'The record lengths do not fill the batch.')
 }
 
@@ -280,7 +289,7 @@ function eachRecord(
 ): void {
   let start = header.contentStart + 4 * header.recordCount
   for (let index = 0; index < header.recordCount; index++) {
-    const end = start + bytes.readUInt32BE(header.contentStart + 4 * index)
+    const end = start + readU32(bytes, header.contentStart + 4 * index)
     visit(start, end, index)
     start = end
   }
@@ -343,7 +352,7 @@ class StoredBatch implements CommittedBatch {
     this.baseOffset = baseOffset
     this.byteLength = body.length
     this.appendedAtMs = readUint53(body, APPENDED_AT)
-    this.recordCount = body.readUInt16BE(COUNT_AT)
+    this.recordCount = recordCountOf(body)
   }
 
   get idempotency(): Idempotency | undefined {

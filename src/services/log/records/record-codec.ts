@@ -7,6 +7,7 @@ import {
   type StoredRecord,
   type TextOrBytes,
 } from '../port/record.ts'
+import { readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
@@ -99,7 +100,7 @@ function writeField(into: Buffer, field: TextOrBytes, at: number): number {
 
 function writeField16(into: Buffer, field: TextOrBytes, at: number): number {
   const length = writeField(into, field, at + 2)
-  into.writeUInt16BE(length, at)
+  writeU16(into, length, at)
   return at + 2 + length
 }
 
@@ -114,7 +115,7 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   if (record.key !== undefined) {
     flags |= HAS_KEY
     const length = writeField(into, record.key, at + 4)
-    into.writeUInt32BE(length, at)
+    writeU32(into, length, at)
     at += 4 + length
   }
   if (record.contentType !== undefined) {
@@ -123,7 +124,7 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   }
   if (record.headers.length > 0) {
     flags |= HAS_HEADERS
-    at = into.writeUInt16BE(record.headers.length, at)
+    at = writeU16(into, record.headers.length, at)
     for (const [name, value] of record.headers) at = writeField16(into, value, writeField16(into, name, at))
   }
   into[start] = flags
@@ -166,13 +167,13 @@ class RecordReader {
   }
 
   length16(max: number): number {
-    const length = this.#bytes.readUInt16BE(this.take(2))
+    const length = readU16(this.#bytes, this.take(2))
     requireForm(length <= max, 'A field of a record exceeds its limit.')
     return length
   }
 
   keyLength(): number {
-    const length = this.#bytes.readUInt32BE(this.take(4))
+    const length = readU32(this.#bytes, this.take(4))
     requireForm(length <= STORED_KEY_BYTES_MAX, 'A key exceeds its limit.')
     return length
   }
@@ -276,14 +277,14 @@ export function requireForm(condition: boolean, message: string): asserts condit
 
 /** Writes a safe integer as 8 bytes, big-endian, two's complement. Returns the position after it. */
 export function writeInt53(into: Buffer, value: number, at: number): number {
-  into.writeInt32BE(Math.floor(value / 2 ** 32), at)
-  return into.writeUInt32BE(value >>> 0, at + 4)
+  writeU32(into, Math.floor(value / 2 ** 32) >>> 0, at)
+  return writeU32(into, value >>> 0, at + 4)
 }
 
 /** Reads what `writeInt53` wrote; throws `MalformedBatchError` past the end or past 2^53-1. */
 export function readInt53(from: Buffer, at: number): number {
   requireForm(at + 8 <= from.length, 'A number ends after the body.')
-  const value = from.readInt32BE(at) * 2 ** 32 + from.readUInt32BE(at + 4)
+  const value = (readU32(from, at) | 0) * 2 ** 32 + readU32(from, at + 4)
   requireForm(Number.isSafeInteger(value), 'A number is beyond 2^53-1.')
   return value
 }
