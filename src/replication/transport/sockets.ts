@@ -40,7 +40,7 @@ export interface OutgoingRequest {
 }
 
 export interface HttpConnection {
-  /** Appends to the open body. `onTaken` is called once the network has taken the bytes, possibly at once. */
+  /** Appends non-empty parts to the open body. `onTaken` is called once the network has taken the bytes, possibly at once. */
   write(parts: readonly Buffer[], onTaken: () => void): void
   /** Ends the connection at once. No event follows. */
   destroy(): void

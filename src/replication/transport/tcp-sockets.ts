@@ -7,6 +7,7 @@ import {
   type ServerResponse,
 } from 'node:http'
 import { request as tlsRequest } from 'node:https'
+import type { Socket } from 'node:net'
 import type { ConnectionOptions, TLSSocket } from 'node:tls'
 import { invariant } from '../../base/invariant.ts'
 import { createSingleRequestServer } from '../../base/listener/http-server.ts'
@@ -41,6 +42,7 @@ export interface TcpSocketsOptions {
   readonly connectionsMax?: number | undefined
 }
 
+const CRLF = Buffer.from('\r\n')
 const CLOSED: ConnectionFailure = { kind: 'lost', detail: 'The connection was closed.' }
 
 /** Connections between processes: HTTP/1.1 over TCP, with or without TLS. */
@@ -207,11 +209,36 @@ function respond(
 
 function write(message: OutgoingMessage, parts: readonly Buffer[], onTaken: () => void): void {
   const last = parts.length - 1
-  if (last === 0) return void message.write(parts[0], onTaken)
+  const { socket } = message
+  // Node writes a chunk as four pieces, one tick later. If it holds nothing back, a whole chunk can go straight out.
+  if (last === 0 && message.chunkedEncoding && message.writableLength === 0 && socket?.writable === true)
+    return writeChunk(socket, parts[0]!, onTaken)
   message.cork()
   for (let at = 0; at < last; at++) message.write(parts[at])
   message.write(parts[last], onTaken)
   message.uncork()
+}
+
+/** The kernel usually takes a chunk at once. Node reports that a tick later, which would cost the lane a stall timer. */
+function writeChunk(socket: Socket, data: Buffer, onTaken: () => void): void {
+  let isTaken = false
+  const taken = (): void => {
+    if (isTaken) return
+    isTaken = true
+    onTaken()
+  }
+  socket.write(httpChunk(data), taken)
+  if (socket.writableLength === 0) taken()
+}
+
+/** One chunk of a chunked body (RFC 9112, section 7.1). `data` must not be empty, since that would end the body. */
+function httpChunk(data: Buffer): Buffer {
+  const sizeLine = `${data.length.toString(16)}\r\n`
+  const chunk = Buffer.allocUnsafe(sizeLine.length + data.length + CRLF.length)
+  for (let at = 0; at < sizeLine.length; at++) chunk[at] = sizeLine.charCodeAt(at)
+  chunk.set(data, sizeLine.length)
+  chunk.set(CRLF, sizeLine.length + data.length)
+  return chunk
 }
 
 function listenerOf(http: Server, options: TcpSocketsOptions, { counters, log }: InternalServer): Listener {

@@ -1,5 +1,5 @@
 import { createCipheriv, timingSafeEqual } from 'node:crypto'
-import { MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { MalformedBytesError, readU32, writeU32, writeU64 } from '../../../base/codec/bytes.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Clock, Timer } from '../../../base/time/clock.ts'
 import type { LaneCounters } from '../counters.ts'
@@ -17,6 +17,8 @@ const LENGTH_BYTES = 4
 /** Size of the authentication tag at the end of a flush. */
 const TAG_BYTES = 16
 const NONCE_BYTES = 12
+/** Shared by all tags: a cipher copies its nonce when it is created. */
+const nonce = Buffer.alloc(NONCE_BYTES)
 
 /**
  * A flush is `u32 length | frames | tag`. The tag is a GMAC (AES-256-GCM with the frames as associated data), which is
@@ -25,8 +27,7 @@ const NONCE_BYTES = 12
  * sending it, so a missing, repeated or reordered flush fails verification.
  */
 export function flushTag(key: Buffer, sequence: number, parts: readonly Buffer[]): Buffer {
-  const nonce = Buffer.alloc(NONCE_BYTES)
-  nonce.writeBigUInt64BE(BigInt(sequence), NONCE_BYTES - 8)
+  writeU64(nonce, sequence, NONCE_BYTES - 8)
   const gmac = createCipheriv('aes-256-gcm', key, nonce)
   for (const part of parts) gmac.setAAD(part)
   gmac.final()
@@ -104,7 +105,7 @@ export class FlushReader {
   #peekLength(): number {
     const first = this.#chunks[0]
     invariant(first !== undefined, 'There are bytes to read.')
-    if (first.length - this.#used >= LENGTH_BYTES) return first.readUInt32BE(this.#used)
+    if (first.length - this.#used >= LENGTH_BYTES) return readU32(first, this.#used)
     const header = this.#take(LENGTH_BYTES)
     this.#chunks.unshift(header)
     this.#available += LENGTH_BYTES
@@ -115,7 +116,7 @@ export class FlushReader {
       this.#chunks[1] = second.subarray(this.#used)
       this.#used = 0
     }
-    return header.readUInt32BE(0)
+    return readU32(header, 0)
   }
 
   /** Consumes bytes. Returns a view if they are in one chunk, and a copy otherwise. */
@@ -221,15 +222,15 @@ export class FlushWriter {
 
   #write(chunks: readonly Buffer[], byteLength: number): void {
     const { connection, keys, tuning, counters } = this.#options
-    const header = Buffer.allocUnsafe(LENGTH_BYTES)
-    header.writeUInt32BE(byteLength, 0)
     const total = LENGTH_BYTES + byteLength + TAG_BYTES
     this.#inFlightBytes += total
     counters.bytesOut += total
-    const isSmall = total <= JOIN_BYTES_MAX
-    const frames = isSmall && chunks.length > 1 ? [Buffer.concat(chunks, byteLength)] : chunks
-    const parts = [header, ...frames, tuning.tagOf(keys.signing, this.#sequence++, frames)]
-    connection.write(isSmall ? [Buffer.concat(parts, total)] : joinSmall(parts), () => this.#taken(total))
+    const tagOf = (frames: readonly Buffer[]) => tuning.tagOf(keys.signing, this.#sequence++, frames)
+    const parts =
+      total <= JOIN_BYTES_MAX
+        ? [wholeFlush(chunks, byteLength, tagOf)]
+        : flushParts(chunks, byteLength, tagOf(chunks))
+    connection.write(parts, () => this.#taken(total))
     this.#watchStall()
   }
 
@@ -247,6 +248,27 @@ export class FlushWriter {
     const { clock, onStalled } = this.#options
     this.#stallTimer ??= clock.later(onStalled, WRITE_TIMEOUT_MS + this.#inFlightBytes / 100)
   }
+}
+
+function wholeFlush(
+  chunks: readonly Buffer[],
+  byteLength: number,
+  tagOf: (frames: readonly Buffer[]) => Buffer,
+): Buffer {
+  const flush = Buffer.allocUnsafe(LENGTH_BYTES + byteLength + TAG_BYTES)
+  let at = writeU32(flush, byteLength, 0)
+  for (const chunk of chunks) {
+    flush.set(chunk, at)
+    at += chunk.length
+  }
+  flush.set(tagOf([flush.subarray(LENGTH_BYTES, at)]), at)
+  return flush
+}
+
+function flushParts(chunks: readonly Buffer[], byteLength: number, tag: Buffer): Buffer[] {
+  const header = Buffer.allocUnsafe(LENGTH_BYTES)
+  writeU32(header, byteLength, 0)
+  return joinSmall([header, ...chunks, tag])
 }
 
 /** Concatenates adjacent small buffers without copying large ones. */

@@ -6,8 +6,16 @@ import { fixedSecrets } from '../../../../src/base/cluster-secrets.ts'
 import { MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
 import { remainingBytes } from '../../../../src/base/codec/layout.ts'
 import { encodeFrame, framesOf } from '../../../../src/replication/transport/codec/frames.ts'
-import { flushTag, FlushReader, ForgedFlushError } from '../../../../src/replication/transport/lanes/flush.ts'
-import { FLUSH_BYTES_MAX } from '../../../../src/replication/transport/limits.ts'
+import {
+  flushTag,
+  FlushReader,
+  FlushWriter,
+  ForgedFlushError,
+} from '../../../../src/replication/transport/lanes/flush.ts'
+import { LaneQueue } from '../../../../src/replication/transport/lanes/lane-queue.ts'
+import { newCounters } from '../../../../src/replication/transport/counters.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
+import { FLUSH_BYTES_MAX, WRITE_TIMEOUT_MS } from '../../../../src/replication/transport/limits.ts'
 import fc from 'fast-check'
 
 const KEY = randomBytes(32)
@@ -109,6 +117,36 @@ test('a reader that was closed within a flush hands on nothing more', () => {
   reader.push(Buffer.concat([flush(0, Buffer.from('a')), flush(1, Buffer.from('b'))]))
   reader.push(flush(2, Buffer.from('c')))
   assert.equal(flushes.length, 1)
+})
+
+test('a writer reports a stall only after a whole timeout without a completed write', () => {
+  const clock = new VirtualClock()
+  const pending: (() => void)[] = []
+  let stallCount = 0
+  const writer = new FlushWriter({
+    connection: { write: (_parts, onTaken) => void pending.push(onTaken), destroy() {} },
+    keys: new KeyRing(fixedSecrets(KEY)),
+    queue: new LaneQueue(1_000, () => {}),
+    clock,
+    tuning: { tagOf: flushTag, inFlightBytesMax: 1_000 },
+    counters: newCounters().lanes.data,
+    onStalled: () => stallCount++,
+  })
+  writer.writeEmpty()
+  pending.shift()!()
+  clock.advance(2 * WRITE_TIMEOUT_MS)
+  assert.equal(clock.timerCount, 0)
+
+  writer.writeEmpty()
+  writer.writeEmpty()
+  clock.advance(WRITE_TIMEOUT_MS - 1)
+  pending.shift()!()
+  clock.advance(WRITE_TIMEOUT_MS - 1)
+  // Another write does not extend the time.
+  writer.writeEmpty()
+  assert.equal(stallCount, 0)
+  clock.advance(2)
+  assert.equal(stallCount, 1)
 })
 
 test('frames come out of a flush as they went in', () => {
