@@ -1,5 +1,5 @@
 import type { Moment } from '../../consensus/paxos/effects.ts'
-import type { Clock } from '../../base/time/clock.ts'
+import type { Clock, Timer } from '../../base/time/clock.ts'
 import { DeadlineHeap } from './deadline-heap.ts'
 
 /** Both methods return the monotonic time at which the next turn is due, or undefined to sleep until woken. */
@@ -28,7 +28,9 @@ export class Loop {
   readonly #isWriterIdle: () => boolean
   #isTurnScheduled = false
   #isStopped = false
-  #timer: { atMs: number; cancel(): void } | undefined
+  #timer: Timer | undefined
+  /** When the timer fires. Infinity without one. */
+  #timerAtMs = Infinity
 
   constructor(clock: Clock, isWriterIdle: () => boolean) {
     this.clock = clock
@@ -72,11 +74,13 @@ export class Loop {
   #scheduleTurn(): void {
     if (this.#isTurnScheduled || this.#isStopped) return
     this.#isTurnScheduled = true
-    this.clock.soon(() => {
-      this.#isTurnScheduled = false
-      // Check before the turn writes anything, so that proposals share a batch with those writes.
-      this.#turn(this.#isWriterIdle())
-    })
+    this.clock.soon(this.#scheduledTurn)
+  }
+
+  readonly #scheduledTurn = (): void => {
+    this.#isTurnScheduled = false
+    // Check before the turn writes anything, so that proposals share a batch with those writes.
+    this.#turn(this.#isWriterIdle())
   }
 
   #turn(mayPropose: boolean): void {
@@ -85,9 +89,10 @@ export class Loop {
     for (const taker of this.#deadlines.takeDue(moment.nowMs)) this.#awake.add(taker)
     const takers = [...this.#awake]
     this.#awake.clear()
-    for (const [index, taker] of takers.entries()) {
+    for (let index = 0; index < takers.length; index++) {
+      const taker = takers[index]!
       this.#setDeadline(taker, taker.takeTurn(moment))
-      if (this.clock.nowMs() - moment.nowMs < TURN_MS_MAX) continue
+      if (index === takers.length - 1 || this.clock.nowMs() - moment.nowMs < TURN_MS_MAX) continue
       this.#postpone(takers.slice(index + 1))
       break
     }
@@ -111,18 +116,24 @@ export class Loop {
     else this.#deadlines.set(taker, deadlineMs)
   }
 
+  /** Nearly every turn postpones a deadline, so a timer that is too early is kept, and set again when it fires. */
   #setTimer(): void {
     if (this.#isStopped) return
     const atMs = this.#deadlines.firstMs
-    if (atMs === this.#timer?.atMs) return
+    if (atMs !== undefined && atMs >= this.#timerAtMs) return
     this.#timer?.cancel()
+    this.#timerAtMs = atMs ?? Infinity
+    this.#timer =
+      atMs === undefined
+        ? undefined
+        : this.clock.later(this.#timerFired, Math.max(0, atMs - this.clock.nowMs()))
+  }
+
+  readonly #timerFired = (): void => {
+    const isDue = (this.#deadlines.firstMs ?? Infinity) <= this.#timerAtMs
     this.#timer = undefined
-    if (atMs === undefined) return
-    const delayMs = Math.max(0, atMs - this.clock.nowMs())
-    const handle = this.clock.later(() => {
-      this.#timer = undefined
-      this.#scheduleTurn()
-    }, delayMs)
-    this.#timer = { atMs, cancel: () => handle.cancel() }
+    this.#timerAtMs = Infinity
+    if (isDue) this.#scheduleTurn()
+    else this.#setTimer()
   }
 }

@@ -139,6 +139,29 @@ test('a deadline causes a turn unless it is cancelled', async () => {
   assert.equal(clock.timerCount, 0)
 })
 
+test('a deadline that was postponed or brought forward causes a turn at its new time only', async () => {
+  const { clock, loop, log, taker } = open()
+  const a = taker('a')
+  for (const [firstMs, thenMs] of [
+    [100, 300],
+    [300, 100],
+  ] as const) {
+    for (const inMs of [firstMs, thenMs]) {
+      a.wantsAtMs = clock.nowMs() + inMs
+      loop.wake(a)
+      await turns(2)
+    }
+    a.wantsAtMs = undefined
+    log.length = 0
+    clock.advance(thenMs - 1)
+    await turns(2)
+    assert.equal(log.length, 0)
+    clock.advance(1)
+    await turns(2)
+    assert.deepEqual(log, ['a turn'])
+  }
+})
+
 test('a taker with proposals gets a turn by its deadline even if the writer stays busy', async () => {
   const { clock, loop, log, writer, taker } = open()
   const a = taker('a')
