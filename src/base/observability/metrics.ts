@@ -1,4 +1,4 @@
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { collectDefaultMetrics, Counter, Gauge, Registry, type Metric } from 'prom-client'
 import { invariant } from '../invariant.ts'
 
 /**
@@ -47,8 +47,52 @@ export function createMetrics({ withProcess }: { readonly withProcess: boolean }
       const options = { ...describe(name, help, isCounter), labelNames, collect }
       const family: Counter | Gauge = isCounter ? new Counter(options) : new Gauge(options)
     },
-    histogram: (name, help, buckets) => new Histogram({ ...describe(name, help), buckets }),
+    histogram(name, help, buckets) {
+      const histogram = new PlainHistogram(describe(name, help).name, help, buckets)
+      // The registry uses only `name` and `get`, but its types ask for one of its own classes.
+      registry.registerMetric(histogram as unknown as Metric)
+      return histogram
+    },
     render: () => registry.metrics(),
     contentType: registry.contentType,
+  }
+}
+
+/** Counts in an array. prom-client's histogram validates and hashes labels at each observation, even if there are none. */
+class PlainHistogram {
+  readonly name: string
+  readonly #help: string
+  readonly #bounds: readonly number[]
+  /** One count per bound, and a last one for the values above all bounds. */
+  readonly #counts: Float64Array
+  #sum = 0
+
+  constructor(name: string, help: string, bounds: readonly number[]) {
+    this.name = name
+    this.#help = help
+    this.#bounds = bounds
+    this.#counts = new Float64Array(bounds.length + 1)
+  }
+
+  observe(value: number): void {
+    let index = 0
+    while (index < this.#bounds.length && value > this.#bounds[index]!) index++
+    this.#counts[index]!++
+    this.#sum += value
+  }
+
+  get() {
+    const { name } = this
+    let count = 0
+    const buckets = Array.from(this.#counts, (own, index) => ({
+      metricName: `${name}_bucket`,
+      labels: { le: this.#bounds[index] ?? '+Inf' },
+      value: (count += own),
+    }))
+    const totals = [
+      { metricName: `${name}_sum`, labels: {}, value: this.#sum },
+      { metricName: `${name}_count`, labels: {}, value: count },
+    ]
+    return { name, help: this.#help, type: 'histogram', values: [...buckets, ...totals] }
   }
 }

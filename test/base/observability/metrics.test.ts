@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { Histogram, Registry } from 'prom-client'
 import { createMetrics } from '../../../src/base/observability/metrics.ts'
 import { InvariantError } from '../../../src/base/invariant.ts'
 
@@ -11,6 +12,25 @@ describe('createMetrics', () => {
     assert.match(text, /^synod_sync_seconds_bucket\{le="0.1"\} 0$/m)
     assert.match(text, /^synod_sync_seconds_bucket\{le="1"\} 1$/m)
     assert.match(metrics.contentType, /^text\/plain/)
+  })
+
+  test('renders a histogram exactly as prom-client renders its own', async () => {
+    const buckets = [0.00002, 0.1, 1]
+    const metrics = createMetrics({ withProcess: false })
+    const own = metrics.histogram('sync_seconds', 'Syncs.', buckets)
+    const registry = new Registry()
+    const model = new Histogram({
+      name: 'synod_sync_seconds',
+      help: 'Syncs.',
+      buckets,
+      registers: [registry],
+    })
+    for (const value of [0, 0.1, 0.5, 1, 7]) {
+      assert.equal(await metrics.render(), await registry.metrics())
+      own.observe(value)
+      model.observe(value)
+    }
+    assert.equal(await metrics.render(), await registry.metrics())
   })
 
   test('reads a gauge at each rendering', async () => {
