@@ -57,7 +57,8 @@ interface Search {
   readonly effect: CallEffect
   /** Only ordered calls have one. */
   readonly ticket: Ticket | undefined
-  readonly tried: Set<BrokerId>
+  /** The replicas that were asked in this round. Undefined while the leader is known. */
+  tried: Set<BrokerId> | undefined
   readonly endMs: number
   /** When to stop looking for a leader; the time that a leader worked on the call does not count. */
   giveUpMs: number
@@ -177,10 +178,16 @@ export class Router {
   ): Promise<Reply> {
     const { group } = routed
     const { signal } = caller
-    const search = this.#beginSearch(routed, call.effect(request), call.isOrdered === true, timeoutMs)
+    let startedMs = this.#clock.nowMs()
+    const search = this.#beginSearch(
+      routed,
+      call.effect(request),
+      call.isOrdered === true,
+      startedMs,
+      timeoutMs,
+    )
     try {
-      for (;;) {
-        const startedMs = this.#clock.nowMs()
+      for (; ; startedMs = this.#clock.nowMs()) {
         const route = this.#nextRoute(search, startedMs)
         if (typeof route === 'string') {
           await this.#waitFor(route, search)
@@ -202,16 +209,23 @@ export class Router {
     }
   }
 
-  #beginSearch(routed: RoutedGroup, effect: CallEffect, isOrdered: boolean, timeoutMs: number): Search {
+  #beginSearch(
+    routed: RoutedGroup,
+    effect: CallEffect,
+    isOrdered: boolean,
+    nowMs: number,
+    timeoutMs: number,
+  ): Search {
     const ticket = isOrdered ? this.#order.enter(routed.group) : undefined
-    const giveUpMs = this.#clock.nowMs() + LEADER_WAIT_MS
+    const giveUpMs = nowMs + LEADER_WAIT_MS
     const endMs = giveUpMs + timeoutMs
-    return { routed, effect, ticket, tried: new Set(), endMs, giveUpMs, lost: undefined, refusal: undefined }
+    return { routed, effect, ticket, tried: undefined, endMs, giveUpMs, lost: undefined, refusal: undefined }
   }
 
-  #nextRoute({ routed, ticket, tried }: Search, nowMs: number): CallRoute | Obstacle {
+  #nextRoute(search: Search, nowMs: number): CallRoute | Obstacle {
+    const { ticket } = search
     if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
-    const target = this.#target(routed, tried)
+    const target = this.#target(search)
     if (target === undefined) return 'leader'
     const route = this.#routes.to(target)
     return ticket === undefined || this.#order.mayGo(ticket, route, nowMs) ? route : 'earlier-replies'
@@ -245,7 +259,8 @@ export class Router {
     return reply
   }
 
-  #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
+  #target(search: Search): BrokerId | undefined {
+    const { routed } = search
     const { group } = routed
     const isCutOff = this.isCutOff(group)
     const leader = isCutOff ? this.#hinted(group) : this.leaderOf(group)
@@ -253,6 +268,7 @@ export class Router {
     if (leader !== undefined && this.#reaches(leader)) return leader
     if (!isCutOff && this.#registry.replica(group)?.paxos.isVoter === true) return undefined
     // Without a voter that hears the others, this broker would not notice an election, so it asks the replicas in turn.
+    const tried = (search.tried ??= new Set())
     const untried = this.#candidates(routed).filter(
       (broker) => broker !== this.#self && !tried.has(broker) && this.#reaches(broker),
     )

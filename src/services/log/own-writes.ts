@@ -31,11 +31,12 @@ export class OwnWritesLog {
     this.#log = log
   }
 
-  async append(call: AppendRequest): ReturnType<InnerLog['append']> {
-    const receipt = await this.#log.append(call)
-    if (receipt.baseOffset !== undefined)
-      this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
-    return receipt
+  append(call: AppendRequest): ReturnType<InnerLog['append']> {
+    return this.#log.append(call).then((receipt) => {
+      if (receipt.baseOffset !== undefined)
+        this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
+      return receipt
+    })
   }
 
   async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {

@@ -82,9 +82,17 @@ export class PartitionLog implements Log {
     const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
     const timeoutMs = this.#produceTimeoutMs
     const request = { batch, acks, timeoutMs, isIdempotent: idempotency !== undefined, isShared: false }
-    const receipt = await this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs, { holder })
-    if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
-    return receipt
+    // This repeats `#atLeader` to save every append an async call.
+    const placement = this.#existingPlacement(topic, partition)
+    try {
+      const receipt = await this.#router.atLeader(placement, this.#calls.append, request, timeoutMs, {
+        holder,
+      })
+      if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
+      return receipt
+    } catch (error) {
+      throw this.#explained(error, topic, placement)
+    }
   }
 
   async read(request: ReadRequest): Promise<ReadResult> {
@@ -236,13 +244,23 @@ export class PartitionLog implements Log {
     timeoutMs: number,
     caller?: CallSource,
   ): Promise<Reply> {
-    const placement = placementOf(topic, partition)
-    if (this.#isDeleted(placement)) throw topicDeleted(topic.name)
+    const placement = this.#existingPlacement(topic, partition)
     try {
       return await this.#router.atLeader(placement, call, request, timeoutMs, caller)
     } catch (error) {
-      throw isLeaderless(error) && this.#isDeleted(placement) ? topicDeleted(topic.name) : error
+      throw this.#explained(error, topic, placement)
     }
+  }
+
+  #existingPlacement(topic: Topic, partition: number): PartitionPlacement {
+    const placement = placementOf(topic, partition)
+    if (this.#isDeleted(placement)) throw topicDeleted(topic.name)
+    return placement
+  }
+
+  /** A partition also loses its leader when its topic is deleted. */
+  #explained(error: unknown, topic: Topic, placement: PartitionPlacement): unknown {
+    return isLeaderless(error) && this.#isDeleted(placement) ? topicDeleted(topic.name) : error
   }
 
   #isDeleted({ group }: PartitionPlacement): boolean {

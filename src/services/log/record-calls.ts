@@ -80,13 +80,13 @@ export function defineRecordCalls(
       reply: jsonCodec<AppendReceipt>(),
       effect: ({ isIdempotent }) => (isIdempotent ? 'idempotent' : 'not-idempotent'),
       isOrdered: true,
-      async run(request, { group, timeoutMs }) {
+      run(request, { group, timeoutMs }) {
         const partition = registry.leading(group, Partition)
         if (disk.refusesWrites) throw diskFull()
         const batch = request.isShared ? Buffer.from(request.batch) : request.batch
         request.isShared = true
         const options = { acks: request.acks, timeoutMs: Math.min(request.timeoutMs, timeoutMs) }
-        return { ...(await partition.append(batch, options)), leader: calls.self }
+        return partition.append(batch, options)
       },
     }),
     read: calls.define({

@@ -32,9 +32,14 @@ export function logService(node: Node, { config, paceLoads, fullDisk, requireWri
     const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs)
     const ownWrites = new OwnWritesLog(log)
     const port: Log = {
-      append: async (request) => {
-        requireWritable()
-        rejectInternalTopic(request.topic.name)
+      // An async function would cost every append another promise and three microtasks.
+      append(request) {
+        try {
+          requireWritable()
+          rejectInternalTopic(request.topic.name)
+        } catch (error) {
+          return Promise.reject(error as Error)
+        }
         return ownWrites.append(request)
       },
       read: async (request) => counted(traffic, request, await ownWrites.read(request)),

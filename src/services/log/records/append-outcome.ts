@@ -1,26 +1,18 @@
 import { SynodError } from '../../../base/errors.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { AppendReceipt } from '../port/log.ts'
 import type { AppliedBatch } from './record-machine.ts'
 
-/** `baseOffset` is undefined for a duplicate whose offset is no longer remembered. */
-export interface AppendOutcome {
-  readonly baseOffset: number | undefined
-  readonly recordCount: number
-  readonly appendedAtMs: number
-  readonly duplicate: boolean
-  /** A duplicate has none: its own slot holds no records, and the original's is not remembered. */
-  readonly slot?: number
-}
-
 /** Converts the state machine's result to a receipt, or throws the corresponding error. */
-export function outcomeOf(result: AppliedBatch): AppendOutcome {
+export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt {
   switch (result.kind) {
     case 'appended': {
       const { baseOffset, recordCount, appendedAtMs, slot } = result
-      return { baseOffset, recordCount, appendedAtMs, duplicate: false, slot }
+      return { baseOffset, recordCount, appendedAtMs, duplicate: false, slot, leader }
     }
     case 'duplicate': {
       const { baseOffset, recordCount, appendedAtMs } = result
-      return { baseOffset, recordCount, appendedAtMs, duplicate: true }
+      return { baseOffset, recordCount, appendedAtMs, duplicate: true, leader }
     }
     case 'fenced':
       throw new SynodError(

@@ -1,6 +1,6 @@
 import { Waiters } from '../../../base/time/waiters.ts'
-import type { GroupId } from '../../../base/ids.ts'
-import type { ReadBounds, ReadResult } from '../port/log.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { AppendReceipt, ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 import { SynodError } from '../../../base/errors.ts'
@@ -15,8 +15,8 @@ import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from '../../../replication/errors.ts'
 import { LateCheckpoints, Replays } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
-import { peekBatch, setAppendedAt } from '../records/record-batch.ts'
-import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
+import { recordCountOf, setAppendedAt } from '../records/record-batch.ts'
+import { outcomeOf } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
 import type { BatchSource, ReadLimits, ReplicaBatches } from '../batches/batch-source.ts'
@@ -50,6 +50,7 @@ export class Partition implements HostedGroup {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
   readonly appends = new RunningAppends()
+  readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
   readonly #shared: Pick<PartitionOptions, 'host' | 'time'>
@@ -66,6 +67,7 @@ export class Partition implements HostedGroup {
 
   constructor(options: PartitionOptions) {
     this.group = options.group
+    this.#self = options.self.broker
     const { host, batches, time, config, applied, replays } = options
     this.#shared = { host, time }
     this.#batches = batches.open(this)
@@ -137,25 +139,25 @@ export class Partition implements HostedGroup {
   }
 
   /**
-   * Stores an encoded batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also waits
+   * Stores a well-formed batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also waits
    * until it is durable on all in-sync replicas. Errors: 'topic-full', those of `Replica.propose` and `outcomeOf`.
    */
   async append(
     body: Uint8Array,
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
-  ): Promise<AppendOutcome> {
+  ): Promise<AppendReceipt> {
     this.#trimming.checkRoom()
     const { acks, timeoutMs } = options
-    const proposal = { kind: ENTRY_KIND.DATA, recordCount: peekBatch(body).recordCount, body, timeoutMs }
+    const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
     this.appends.enter()
     try {
-      if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
+      if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result, this.#self)
       const { clock } = this.#shared.host.loop
       const deadlineMs = clock.nowMs() + timeoutMs
       this.#allInSyncAcks.reserve()
       try {
         const { result, slot: at } = await this.replica.propose(proposal)
-        const outcome = outcomeOf(result)
+        const outcome = outcomeOf(result, this.#self)
         const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
         this.#checkAllAcks()
         await isOnAll

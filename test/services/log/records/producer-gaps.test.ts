@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { brokerId } from '../../../../src/base/ids.ts'
 import { outcomeOf } from '../../../../src/services/log/records/append-outcome.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
@@ -18,7 +19,7 @@ function openPartition() {
     if (changed.length > 0) stored = changed
     const { appliedSlot: slot, nextOffset, lastAppendedAtMs } = machine
     machine.restore(slot % 2 === 0 ? stored : [...machine.allRows()], { slot, nextOffset, lastAppendedAtMs })
-    const { duplicate, baseOffset } = outcomeOf(result)
+    const { duplicate, baseOffset } = outcomeOf(result, brokerId(1))
     return `${duplicate ? 'duplicate' : 'stored'} ${baseOffset ?? '?'}`
   }
 }

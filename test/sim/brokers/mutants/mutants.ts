@@ -48,8 +48,9 @@ export const MUTANTS: readonly BrokersMutant[] = [
         (append) =>
           async function (this: Partition, body, options) {
             const baseOffset = this.highWatermark
+            const leader = this.replica.paxos.ballot.broker
             append.call(this, body, options).catch(() => {})
-            return { baseOffset, recordCount: 1, appendedAtMs: 0, duplicate: false }
+            return { baseOffset, recordCount: 1, appendedAtMs: 0, duplicate: false, leader }
           },
       ),
   },
