@@ -128,6 +128,7 @@ const CASES: Readonly<Record<string, (produce: Produce, scene: Scene) => Promise
   async 'a key that is revoked while its topic is looked up stores nothing'(produce, scene) {
     const { ports, topic, log, t, service } = scene
     const { held, release } = gate()
+    t.mock.method(ports.topics, 'known', () => undefined)
     const find = t.mock.method(ports.topics, 'find', () => held.then(() => topic))
     const pending = produce(X)
     await eventually(() => assert.equal(find.mock.callCount(), 1))
