@@ -138,6 +138,7 @@ test('buffers within its limit when many partitions wake while the consumer is b
   await eventually(() => assert.equal(ports.log.waitingCount, 50))
   for (const { partition } of topic.partitions) await fill(ports, topic, partition, 1)
   await first
+  await eventually(() => assert.equal(ports.log.waitingCount, 0))
   const readsBefore = ports.log.reads.length
   let takenWithoutReading = 1
   while (ports.log.reads.length === readsBefore) {
