@@ -48,7 +48,7 @@ export class ProduceRequest {
     this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
   }
 
-  /** Saves the wait of `findTopic` if this broker knows the topic. Errors: 'internal-topic'. */
+  /** Saves the wait of `findTopic` if this broker knows the topic. Errors: those of `rejectInternalTopic`. */
   knownTopic(): Topic | undefined {
     rejectInternalTopic(this.#need.topic)
     return this.#caller.ports.topics.known(this.#need.topic)
