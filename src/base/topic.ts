@@ -1,5 +1,5 @@
 import type { LevelRange } from './feature-level.ts'
-import type { BrokerId, GroupId, ReplicaId, TopicId } from './ids.ts'
+import { PROCESS_ID_STEP, type BrokerId, type GroupId, type ReplicaId, type TopicId } from './ids.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
@@ -77,6 +77,15 @@ export interface BrokerInfo {
   readonly levels?: LevelRange | undefined
   /** The broker's new store, which is waiting for the votes of the registered one. */
   readonly pendingStore?: string | undefined
+}
+
+/** Equal for the brokers of one `synod serve --processes`, which fail and stop together. Any other broker is a machine of its own. */
+export function machineOf(broker: {
+  readonly id: number
+  readonly failureDomain: string
+  readonly internalHost: string
+}): string {
+  return `${broker.id % PROCESS_ID_STEP} ${broker.internalHost} ${broker.failureDomain}`
 }
 
 /** A broker in the metadata. A 'draining' broker gets no new replicas. A 'removed' one is kept only as a record. */

@@ -1,14 +1,15 @@
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { inSyncNeeded } from '../../base/majority.ts'
 import { IMPACTS, type Impact, type MemberStatus, type StopCheck } from '../../base/status.ts'
-import { isInternalTopic } from '../../base/topic.ts'
+import { isInternalTopic, machineOf } from '../../base/topic.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 const EXAMPLES_MAX = 10
 
 /**
- * Tells whether writes would continue without a broker. The view must be new. If several replicas claim to lead a group,
+ * Tells whether writes would continue without a broker and the other processes of its machine. The view must be new.
+ * If several replicas claim to lead a group,
  * the worst answer counts: a broker of an older version reports no ballot, and a wrong "safe" would stop writes.
  */
 export function judgeStop(
@@ -21,13 +22,18 @@ export function judgeStop(
   const alive = members.filter(({ state }) => state === 'alive')
   const withRoom = new Set(alive.flatMap(({ id, disk }) => (disk === 'ok' ? id : [])))
   const remaining = new Set([...withRoom, ...alive.flatMap(({ id, disk }) => (disk === 'full' ? id : []))])
-  remaining.delete(broker)
+  const asked = members.find(({ id }) => id === broker)
+  const siblings = members.filter((member) => asked !== undefined && machineOf(member) === machineOf(asked))
+  const stopping = new Set([broker, ...siblings.map(({ id }) => id)])
+  const isStopping = (id: BrokerId) => stopping.has(id)
+  for (const id of stopping) remaining.delete(id)
   const impactOn = (group: GroupId, isPlaced: boolean, minInSync: number | null): Impact => {
     const impacts = view.claims(group).map(({ voters, inSync }): Impact => {
-      if (!voters.includes(broker)) return 'none'
+      if (!voters.some(isStopping)) return 'none'
       const left = inSync.filter((id) => remaining.has(id))
       // A broker with a full disk votes, but accepts no records as a leader.
-      const isLastWithRoom = withRoom.has(broker) && !left.some((id) => withRoom.has(id))
+      const isLastWithRoom =
+        voters.some((id) => isStopping(id) && withRoom.has(id)) && !left.some((id) => withRoom.has(id))
       if (isLastWithRoom && group !== CONTROLLER_GROUP) return 'stops'
       const spare = left.length - inSyncNeeded(voters.length, minInSync)
       return spare < 0 ? 'stops' : spare === 0 ? 'no-spare' : 'spare'
@@ -41,7 +47,7 @@ export function judgeStop(
   let internalTopics: Impact = 'none'
   for (const { name, partitions, config } of metadata.topics()) {
     for (const { partition, group, replicas } of partitions) {
-      const impact = impactOn(group, replicas.includes(broker), config.minInSync)
+      const impact = impactOn(group, replicas.some(isStopping), config.minInSync)
       if (isInternalTopic(name)) {
         internalTopics = worse(internalTopics, impact)
         continue

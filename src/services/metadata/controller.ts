@@ -9,7 +9,7 @@ import { METADATA_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-grou
 import type { CommandResult } from './machine/outcomes.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
 import { liveViewOf, registeredHealth } from './operations/operation-obstacles.ts'
-import { place } from './placement/placement.ts'
+import { machineCount, place, type BrokerLoad } from './placement/placement.ts'
 
 /** 'position' asks for the controller's commit index. */
 export type ControllerRequest = CommandRequest | { readonly kind: 'position' }
@@ -82,7 +82,7 @@ export class Controller {
     })
   }
 
-  /** Prefers live brokers with free disk space. If they are too few, uses all live brokers, then all brokers. */
+  /** Prefers live brokers with free disk space. If they are too few, or on too few machines, uses all live brokers, then all brokers. */
   #place(partitionCount: number, asked: number | null, already = 0): readonly (readonly BrokerId[])[] {
     const { group, peers, clock } = this.#options
     const { isVotingAsRegistered, isFull, isStoreLost } = peers
@@ -100,7 +100,11 @@ export class Controller {
     }
     const alive = loads.filter(({ id }) => isVotingAsRegistered(id))
     const withRoom = alive.filter(({ id }) => !isFull(id))
-    const brokers = [withRoom, alive].find(({ length }) => length >= replicationFactor) ?? loads
+    const machinesWanted = Math.min(replicationFactor, machineCount(loads))
+    if (machinesWanted < replicationFactor && loads.length >= replicationFactor) this.#requireFounders()
+    const isEnough = (some: readonly BrokerLoad[]) =>
+      some.length >= replicationFactor && machineCount(some) >= machinesWanted
+    const brokers = [withRoom, alive].find(isEnough) ?? loads
     const placed = place({
       partitionCount,
       replicationFactor,
@@ -113,6 +117,18 @@ export class Controller {
     const detail = `New partitions would have no majority, because broker ${doomed.filter(isStoreLost).join(', ')} lost its store.`
     throw new SynodError('no-quorum', detail, {
       hint: 'Retry when the store is replaced or the broker is removed: GET /v1/operations.',
+      retryAfterMs: 1_000,
+    })
+  }
+
+  /** The further processes of two machines may register before the third machine does. They must not take its replicas. */
+  #requireFounders(): void {
+    const { voters, metadata } = this.#options.group
+    const missing = voters.filter((broker) => metadata.broker(broker) === undefined)
+    if (missing.length === 0) return
+    const detail = `The new cluster is still waiting for broker ${missing.join(', ')} to register.`
+    throw new SynodError('no-leader', detail, {
+      hint: 'Try again in a moment, and check that all brokers are running.',
       retryAfterMs: 1_000,
     })
   }

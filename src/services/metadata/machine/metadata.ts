@@ -3,7 +3,13 @@ import { SUPPORTED_LEVELS, unsupportedLevel, type LevelRange } from '../../../ba
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type Slot, type StoreId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Operation } from '../port/operation.ts'
-import type { Member, PartitionPlacement, Topic, TopicQuery } from '../../../base/topic.ts'
+import {
+  machineOf,
+  type Member,
+  type PartitionPlacement,
+  type Topic,
+  type TopicQuery,
+} from '../../../base/topic.ts'
 import {
   ENTRY_KIND,
   type AppliedPoint,
@@ -117,9 +123,12 @@ export class Metadata implements StateMachine<MetadataApplied> {
 
   /** The load of each broker that may receive replicas, sorted by id. */
   loads(): readonly BrokerLoad[] {
-    return this.#tables.members
-      .active()
-      .map(({ id, failureDomain }) => ({ id, failureDomain, ...this.#tables.topics.load(id) }))
+    return this.#tables.members.active().map((member) => ({
+      id: member.id,
+      failureDomain: member.failureDomain,
+      machine: machineOf(member),
+      ...this.#tables.topics.load(member.id),
+    }))
   }
 
   load(broker: BrokerId): AssignedLoad {

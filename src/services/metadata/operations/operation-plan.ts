@@ -11,7 +11,7 @@ import {
 import type { Metadata } from '../machine/metadata.ts'
 import type { BrokerConditions } from './operation-obstacles.ts'
 import { hasMajority } from './operation-steps.ts'
-import type { BrokerLoad } from '../placement/placement.ts'
+import { machineOfLoad, type BrokerLoad } from '../placement/placement.ts'
 
 /** The input of the pure planning functions. */
 export interface PlanningSnapshot {
@@ -103,12 +103,14 @@ function bestSpare(
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId | undefined {
   const domains = new Set(staying.map((broker) => snapshot.failureDomainOf(broker)))
+  const machines = new Set(snapshot.loads.filter(({ id }) => staying.includes(id)).map(machineOfLoad))
   const weight = (load: BrokerLoad) => load.replicaCount + (added.get(load.id) ?? 0)
   const [best] = snapshot.loads
     .filter(({ id }) => !replicas.includes(id) && snapshot.canTake(id))
     .sort(
       (a, b) =>
         Number(domains.has(a.failureDomain)) - Number(domains.has(b.failureDomain)) ||
+        Number(machines.has(machineOfLoad(a))) - Number(machines.has(machineOfLoad(b))) ||
         weight(a) - weight(b) ||
         a.id - b.id,
     )
@@ -164,7 +166,7 @@ function votersWanted(brokerCount: number): number {
 
 /**
  * The next voters of the metadata group; undefined if no change is needed. Leaving voters are replaced, and a growing
- * cluster gets up to five. Current voters are kept where possible.
+ * cluster gets up to five. Current voters are kept where possible. From three machines on, each has at most one voter.
  */
 export function controllerVoters(now: {
   readonly voters: readonly BrokerId[]
@@ -172,19 +174,33 @@ export function controllerVoters(now: {
   readonly staying: readonly BrokerId[]
   readonly self: BrokerId
   isVoting(broker: BrokerId): boolean
+  machineOf(broker: BrokerId): string
 }): readonly BrokerId[] | undefined {
   const { voters, staying, self, isVoting } = now
   invariant(staying.length > 0, 'A cluster keeps a broker.')
-  const kept = voters.filter((broker) => staying.includes(broker))
-  const wanted = votersWanted(staying.length)
-  if (kept.length === voters.length && kept.length >= wanted) return undefined
-  const size = atMostOdd(Math.max(kept.length, wanted))
+  // With fewer machines, no choice survives the loss of each, but more voters survive that of a process.
+  const placeOf = new Set(staying.map(now.machineOf)).size >= 3 ? now.machineOf : String
+  // The controller is dropped last, because it makes the change. Brokers that are down go first.
+  const kept = voters
+    .filter((broker) => staying.includes(broker))
+    .sort(
+      (a, b) => Number(b === self) - Number(a === self) || Number(isVoting(b)) - Number(isVoting(a)) || a - b,
+    )
+  const keptCount = firstOfEachPlace(kept, placeOf).length
+  const wanted = votersWanted(firstOfEachPlace(staying, placeOf).length)
+  if (keptCount === voters.length && keptCount >= wanted) return undefined
+  const size = atMostOdd(Math.max(keptCount, wanted))
   const spare = staying.filter((broker) => !kept.includes(broker) && isVoting(broker))
-  // The controller is dropped last, because it makes the change. With too few live brokers the count may be even.
-  const ranked = [...kept.toSorted((a, b) => Number(b === self) - Number(a === self) || a - b), ...spare]
+  // A second voter on a machine stays until another machine can take its vote. With too few live brokers the count may be even.
+  const ranked = [...new Set([...firstOfEachPlace([...kept, ...spare], placeOf), ...kept])]
   const next = ranked.slice(0, size).toSorted((a, b) => a - b)
   const isSame = next.length === voters.length && next.every((broker) => voters.includes(broker))
   return next.length === 0 || isSame ? undefined : next
+}
+
+function firstOfEachPlace(brokers: readonly BrokerId[], placeOf: (broker: BrokerId) => string): BrokerId[] {
+  const places = new Set<string>()
+  return brokers.filter((broker) => !places.has(placeOf(broker)) && places.add(placeOf(broker)))
 }
 
 /** An even number of voters tolerates no more failures than one voter fewer. */

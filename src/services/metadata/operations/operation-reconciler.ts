@@ -1,6 +1,7 @@
 import { Ticker } from '../../../base/time/ticker.ts'
 import type { BrokerId, ReplicaId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
+import { machineOf } from '../../../base/topic.ts'
 import type { Operation } from '../port/operation.ts'
 import {
   controllerVoters,
@@ -247,7 +248,16 @@ export class OperationReconciler {
     const members = new Set([...voterIds, ...metadata.brokers().map(({ id }) => id)])
     const staying = [...members].filter((id) => !gone.has(id)).sort((a, b) => a - b)
     if (staying.length === 0) return
-    const next = controllerVoters({ voters: voterIds, staying, self: self.broker, isVoting: peers.isVoting })
+    const next = controllerVoters({
+      voters: voterIds,
+      staying,
+      self: self.broker,
+      isVoting: peers.isVoting,
+      machineOf: (id) => {
+        const broker = metadata.broker(id)
+        return broker === undefined ? String(id) : machineOf(broker)
+      },
+    })
     if (next === undefined) {
       const onPresentStores = this.#replacements.ownVoters()
       if (onPresentStores !== undefined) await metadataGroup.reconfigure(onPresentStores)

@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
+import { machineOfLoad } from '../placement/placement.ts'
 import { balanceLeaders } from '../placement/preferred-leaders.ts'
 import type { PlanningSnapshot, PlannedChange } from './operation-plan.ts'
 
@@ -11,7 +12,7 @@ interface Draft {
 
 /**
  * Plans up to `countMax` changes towards an even placement (../placement/DESIGN.md#rebalancing). Each one spreads a
- * partition over more failure domains or narrows a gap between two brokers, so planning again and again comes to an end.
+ * partition over more failure domains or machines, or narrows a gap between two brokers, so planning again and again comes to an end.
  */
 export function planRebalance(snapshot: PlanningSnapshot, countMax: number): PlannedChange[] {
   const drafts: Draft[] = []
@@ -45,10 +46,12 @@ class ReplicaSpread {
   /** Covers the brokers that may hold replicas. Those on other brokers are left to their drain. */
   readonly #counts: Map<BrokerId, number>
   readonly #takers: readonly BrokerId[]
+  readonly #machines: ReadonlyMap<BrokerId, string>
 
   constructor(snapshot: PlanningSnapshot, drafts: readonly Draft[]) {
     this.#snapshot = snapshot
     this.#counts = new Map(snapshot.loads.map(({ id }) => [id, 0]))
+    this.#machines = new Map(snapshot.loads.map((load) => [load.id, machineOfLoad(load)]))
     this.#takers = [...this.#counts.keys()].filter((id) => snapshot.canTake(id))
     for (const { replicas } of drafts) for (const broker of replicas) this.#add(broker, 1)
   }
@@ -75,7 +78,7 @@ class ReplicaSpread {
 
   #moveOne(draft: Draft, helps: (fromCount: number, toCount: number) => boolean): boolean {
     const { replicas } = draft
-    const domainCount = this.#domainCount(replicas)
+    const spread = this.#spread(replicas)
     let best: { from: BrokerId; to: BrokerId; next: BrokerId[]; gain: number; gap: number } | undefined
     for (const from of replicas) {
       const fromCount = this.#counts.get(from)
@@ -83,10 +86,10 @@ class ReplicaSpread {
       for (const to of this.#takers) {
         const toCount = this.#counts.get(to)!
         const isHelpful = helps(fromCount, toCount)
-        if (replicas.includes(to) || (!isHelpful && domainCount === replicas.length)) continue
+        if (replicas.includes(to) || (!isHelpful && spread === 2 * replicas.length)) continue
         // The new replica takes the old one's place, so a new broker gets its share of the preferred leaders too.
         const next = replicas.map((broker) => (broker === from ? to : broker))
-        const gain = this.#domainCount(next) - domainCount
+        const gain = this.#spread(next) - spread
         const gap = fromCount - toCount
         if (gain < 0 || (gain === 0 && !isHelpful)) continue
         if (best === undefined || (gain - best.gain || gap - best.gap) > 0)
@@ -100,8 +103,10 @@ class ReplicaSpread {
     return true
   }
 
-  #domainCount(replicas: readonly BrokerId[]): number {
-    return new Set(replicas.map((broker) => this.#snapshot.failureDomainOf(broker))).size
+  /** The failure domains plus the machines. A machine is in one domain, so no move trades one for the other. */
+  #spread(replicas: readonly BrokerId[]): number {
+    const domains = new Set(replicas.map((broker) => this.#snapshot.failureDomainOf(broker)))
+    return domains.size + new Set(replicas.map((broker) => this.#machines.get(broker) ?? broker)).size
   }
 
   #add(broker: BrokerId, count: number): void {

@@ -7,6 +7,8 @@ import { balanceLeaders } from './preferred-leaders.ts'
 export interface BrokerLoad {
   readonly id: BrokerId
   readonly failureDomain: string
+  /** Equal for the processes of one machine. Absent: a machine of its own. */
+  readonly machine?: string
   readonly replicaCount: number
   /** Partitions that prefer it as their leader. */
   readonly leaderCount: number
@@ -20,8 +22,17 @@ export interface PlacementRequest {
   readonly seed: number
 }
 
+export function machineOfLoad({ id, machine }: BrokerLoad): string {
+  return machine ?? String(id)
+}
+
+export function machineCount(brokers: readonly BrokerLoad[]): number {
+  return new Set(brokers.map(machineOfLoad)).size
+}
+
 interface Candidate {
   readonly id: BrokerId
+  readonly machine: string
   replicaCount: number
   /** A random tie-breaker, drawn again for each partition. */
   draw: number
@@ -29,6 +40,7 @@ interface Candidate {
 
 class Domain {
   readonly candidates: Candidate[] = []
+  readonly machines = new Set<string>()
   replicaCount = 0
   /** Replicas of the partition that is being placed. */
   chosenCount = 0
@@ -36,6 +48,11 @@ class Domain {
 
   get averageLoad(): number {
     return this.replicaCount / this.candidates.length
+  }
+
+  /** How many of its machines would have to take a second replica of the partition, if it got another. */
+  get crowding(): number {
+    return Math.max(0, this.chosenCount + 1 - this.machines.size)
   }
 
   get isUsedUp(): boolean {
@@ -74,7 +91,9 @@ function domainsOf(brokers: readonly BrokerLoad[]): Domain[] {
   for (const broker of [...brokers].sort((a, b) => a.id - b.id)) {
     const domain = domains.get(broker.failureDomain) ?? new Domain()
     domains.set(broker.failureDomain, domain)
-    domain.candidates.push({ id: broker.id, replicaCount: broker.replicaCount, draw: 0 })
+    const machine = machineOfLoad(broker)
+    domain.machines.add(machine)
+    domain.candidates.push({ id: broker.id, machine, replicaCount: broker.replicaCount, draw: 0 })
     domain.replicaCount += broker.replicaCount
   }
   return [...domains.values()]
@@ -91,19 +110,26 @@ function chooseReplicas(
     for (const candidate of domain.candidates) candidate.draw = random()
   }
   const chosen: BrokerId[] = []
+  const machines: string[] = []
+  const isTaken = ({ machine }: Candidate) => Number(machines.includes(machine))
   while (chosen.length < replicationFactor) {
     const domain = least(
       domains.filter((each) => !each.isUsedUp),
-      (a, b) => a.chosenCount - b.chosenCount || a.averageLoad - b.averageLoad || a.draw - b.draw,
+      (a, b) =>
+        a.crowding - b.crowding ||
+        a.chosenCount - b.chosenCount ||
+        a.averageLoad - b.averageLoad ||
+        a.draw - b.draw,
     )
     const candidate = least(
       domain.candidates.filter((each) => !chosen.includes(each.id)),
-      (a, b) => a.replicaCount - b.replicaCount || a.draw - b.draw,
+      (a, b) => isTaken(a) - isTaken(b) || a.replicaCount - b.replicaCount || a.draw - b.draw,
     )
     candidate.replicaCount++
     domain.replicaCount++
     domain.chosenCount++
     chosen.push(candidate.id)
+    machines.push(candidate.machine)
   }
   return chosen
 }

@@ -36,6 +36,7 @@ function snapshotOf({ partitions, brokers, dead = [] }: Scene): PlanningSnapshot
     loads: Object.entries(brokers).map(([id, failureDomain]) => ({
       id: brokerId(Number(id)),
       failureDomain,
+      machine: String(Number(id) % 1_000),
       replicaCount: partitions.filter((replicas) => replicas.includes(Number(id))).length,
       leaderCount: 0,
     })),
@@ -81,6 +82,13 @@ test('a replica without a target waits, unless its broker is removed by force', 
   assert.deepEqual(targets({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' }, dead: [4] }), [ids(2)])
 })
 
+test('within one failure domain, moves and a rebalance keep replicas on different machines', () => {
+  const brokers = { 2: 'a', 3: 'a', 1002: 'a', 1004: 'a' }
+  assert.deepEqual(targets({ brokers, partitions: [[1, 2, 3], [1004]] }), [ids(1004, 2, 3)])
+  const [move] = planRebalance(snapshotOf({ brokers, partitions: [[2, 1002, 3]] }), 8)
+  assert.deepEqual(move?.target.map((id) => id % 1_000).sort(), [2, 3, 4])
+})
+
 function voters(now: {
   voters: readonly number[]
   staying: readonly number[]
@@ -92,8 +100,23 @@ function voters(now: {
     staying: ids(...now.staying),
     self: brokerId(now.self ?? now.voters[0]!),
     isVoting: (broker: BrokerId) => !(now.dead ?? []).includes(broker),
+    machineOf: (broker) => String(broker % 1_000),
   })
 }
+
+test('from three machines on, no machine has two voters', () => {
+  const staying = [1, 2, 3, 1001, 1002, 1003]
+  assert.equal(voters({ voters: [1, 2, 3], staying }), undefined)
+  assert.deepEqual(voters({ voters: [1, 1001], staying }), ids(1, 2, 3))
+  assert.deepEqual(
+    voters({ voters: [1, 2, 1001, 1002, 2001], staying: [...staying, 2001], dead: [2] }),
+    ids(1, 3, 1002),
+  )
+  assert.deepEqual(voters({ voters: [1, 2, 3], staying: staying.filter((id) => id !== 3) }), ids(1, 2, 1003))
+  // The third machine is down.
+  assert.equal(voters({ voters: [1, 2, 1001], staying, dead: [3, 1003] }), undefined)
+  assert.deepEqual(voters({ voters: [1], staying: [1, 1001, 2001] }), ids(1, 1001, 2001))
+})
 
 test('the metadata has one, two, three or five voters as the cluster grows, and founders keep their votes', () => {
   assert.equal(voters({ voters: [1], staying: [1] }), undefined)

@@ -38,6 +38,25 @@ const anyCluster = fc
     ),
   )
 
+test('the processes of a machine share no partition, also if machines share a failure domain', () => {
+  const machines = fc.array(fc.record({ domain: fc.nat(2), processes: oneTo(4) }), {
+    minLength: 3,
+    maxLength: 5,
+  })
+  fc.assert(
+    fc.property(machines, seed, (made, with_) => {
+      const brokers = made.flatMap(({ domain, processes }, at) =>
+        Array.from({ length: processes }, (_, index) => ({
+          ...broker(1 + at + 1_000 * index, `d${domain}`),
+          machine: String(at),
+        })),
+      )
+      for (const replicas of place({ partitionCount: 10, replicationFactor: 3, brokers, seed: with_ }))
+        assert.equal(new Set(replicas.map((id) => id % 1_000)).size, 3)
+    }),
+  )
+})
+
 test('replicas are on different brokers, in as many failure domains as there can be', () => {
   fc.assert(
     fc.property(anyCluster, oneTo(20), fc.nat(6), seed, (brokers, partitionCount, factor, with_) => {
