@@ -18,7 +18,14 @@ export const ORDER = {
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'replica'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
   'src/api': ['service', 'http'],
-  'src/cli': ['process', 'client', 'dev', ['doctor', 'kubernetes', 'tls', 'transfer', 'worker'], 'commands'],
+  'src/cli': [
+    'process',
+    'client',
+    'supervisor',
+    'dev',
+    ['doctor', 'kubernetes', 'tls', 'transfer', 'worker'],
+    'commands',
+  ],
   'src/api/service': [
     ['ports.ts', 'options.ts', 'log-reads.ts'],
     'resources',

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
 import { EventEmitter } from 'node:events'
@@ -22,7 +23,7 @@ import { Gateway } from '../api/http/gateway.ts'
 import type { Ports } from '../api/service/ports.ts'
 import type { Pool } from '../base/pools/pool.ts'
 import { ManagementServer } from '../api/http/management.ts'
-import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from '../api/http/options.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from '../api/http/options.ts'
 import { createLogger, type Logger } from '../base/observability/logger.ts'
 import { createMetrics, type Metrics } from '../base/observability/metrics.ts'
 import { countStages, type Stages } from '../base/observability/stages.ts'
@@ -41,6 +42,9 @@ import { VERSION } from '../base/version.ts'
 
 const ASK_CONTROLLER_MS = 1_000
 
+/** What the process that has started this broker offers. */
+type Parent = Partial<Pick<GatewayOptions, 'dev' | 'machine'>>
+
 /** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
   readonly id: BrokerId
@@ -53,6 +57,8 @@ export interface RunningBroker {
   readonly ports: Ports
   /** Resolves once the broker has registered with the controller. */
   readonly ready: Promise<void>
+  /** Serves a connection that another process has accepted. False if the public port has closed. */
+  adopt(socket: Socket): boolean
   stop(): Promise<void>
   readonly done: Promise<void>
   /** The cluster has removed this broker. It stops by itself, and must not be restarted with the same folder. */
@@ -63,8 +69,8 @@ export interface RunningBroker {
  * Starts a broker on this machine: a `Composition` on LevelDB, HTTP and the system clock, with a gateway and metrics.
  * Resolves when it listens. Rejects with one sentence if a port is in use, or the folder is damaged or locked.
  */
-export async function startBroker(config: BrokerConfig, dev?: DevSupervisor): Promise<RunningBroker> {
-  const broker = await Broker.open(config, dev)
+export async function startBroker(config: BrokerConfig, parent: Parent = {}): Promise<RunningBroker> {
+  const broker = await Broker.open(config, parent)
   try {
     await broker.listen()
   } catch (error) {
@@ -77,21 +83,36 @@ export async function startBroker(config: BrokerConfig, dev?: DevSupervisor): Pr
 
 /**
  * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a
- * controller may be unable to check. Errors: those of `startBroker` and of `UnsafeRecovery.run`.
+ * controller may be unable to check. `siblings` are the further processes of its machine, which would otherwise
+ * count as lost. Errors: those of `startBroker` and of `UnsafeRecovery.run`.
  */
-export async function recoverUnsafely(config: BrokerConfig, request: RecoveryRequest): Promise<Recovery> {
-  // Opening a folder without a store would format it.
-  const identity = parseIdentity((await readText(join(config.dataFolder, 'store.json'))) ?? '')
-  if (identity === undefined || identity.clusterId === '')
+export async function recoverUnsafely(
+  config: BrokerConfig,
+  request: RecoveryRequest,
+  siblings: readonly BrokerConfig[] = [],
+): Promise<Recovery> {
+  if (!(await hasCluster(config)))
     throw new SynodError('not-found', `There is no store of a cluster in ${config.dataFolder}.`)
-  const broker = await Broker.open({ ...config, logLevel: 'error' }, undefined)
+  const brokers: Broker[] = []
   try {
-    await broker.listen()
-    broker.join()
-    return await broker.recover(request)
+    for (const each of [config, ...siblings]) {
+      if (!(await hasCluster(each))) continue
+      const broker = await Broker.open({ ...each, logLevel: 'error' }, {})
+      brokers.push(broker)
+      await broker.listen()
+      broker.join()
+    }
+    for (const broker of brokers) await broker.started()
+    return await brokers[0]!.recover(request)
   } finally {
-    await broker.stop()
+    await Promise.all(brokers.map((broker) => broker.stop()))
   }
+}
+
+/** Opening a folder without a store would format it. */
+async function hasCluster({ dataFolder }: BrokerConfig): Promise<boolean> {
+  const identity = parseIdentity((await readText(join(dataFolder, 'store.json'))) ?? '')
+  return identity !== undefined && identity.clusterId !== ''
 }
 
 /** These exist before the broker, because opening the store is asynchronous. */
@@ -103,7 +124,7 @@ interface Parts {
   readonly auditLogger: Logger
   readonly metrics: Metrics
   readonly stages: Stages
-  readonly dev: DevSupervisor | undefined
+  readonly parent: Parent
 }
 
 class Broker implements RunningBroker {
@@ -126,7 +147,7 @@ class Broker implements RunningBroker {
   #markReady: () => void = () => {}
   #markDone: (error?: unknown) => void = () => {}
 
-  static async open(config: BrokerConfig, dev: DevSupervisor | undefined): Promise<Broker> {
+  static async open(config: BrokerConfig, parent: Parent): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
     const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
@@ -148,12 +169,12 @@ class Broker implements RunningBroker {
       onWarning: warn,
       onDamaged: (report) => storeEvents.emit('damage', report),
     })
-    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev })
+    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages, parent })
   }
 
   constructor(
     config: BrokerConfig,
-    { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev }: Parts,
+    { store, storeEvents, secrets, logger, auditLogger, metrics, stages, parent }: Parts,
   ) {
     this.id = config.brokerId
     this.#config = config
@@ -207,11 +228,12 @@ class Broker implements RunningBroker {
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => monitors.damage.onDamage(report))
     secrets.on('change', (change) => this.#secretsChanged(change))
-    this.#gateway = this.#buildGateway(dev)
+    this.#gateway = this.#buildGateway(parent)
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),
       metrics: () => metrics.render(),
       log: logger,
+      machine: parent.machine,
     })
     this.#monitors = [
       monitorPools(() => this.#pools(transport), { ...node, metrics }),
@@ -269,14 +291,23 @@ class Broker implements RunningBroker {
     warnOfPlaintext(this.#config, this.#secrets, this.#logger)
   }
 
+  adopt(socket: Socket): boolean {
+    return this.#gateway.adopt(socket)
+  }
+
   /** Joins the cluster in the background. */
   join(): void {
     this.#join().catch((error: unknown) => this.#composition.fail(error))
   }
 
-  async recover(request: RecoveryRequest): Promise<Recovery> {
+  /** Resolves when the broker has read its store, or has stopped. */
+  async started(): Promise<void> {
     const composition = this.#composition
     while (composition.control === undefined && !composition.isStopped) await sleep(SYSTEM_CLOCK, 20)
+  }
+
+  async recover(request: RecoveryRequest): Promise<Recovery> {
+    const composition = this.#composition
     const stopped = this.done.then(() => {
       throw new SynodError('not-found', 'The cluster has removed this broker.')
     })
@@ -322,12 +353,12 @@ class Broker implements RunningBroker {
     if (change.event === 'cluster-secrets-changed') services.provided?.access.changed({ hasNewSecrets: true })
   }
 
-  #buildGateway(dev: DevSupervisor | undefined): Gateway {
+  #buildGateway(parent: Parent): Gateway {
     const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
       this.#config
     const tls = this.#secrets.tls.public
     return new Gateway(this.#composition.ports, {
-      dev,
+      ...parent,
       autoCreateTopics,
       autoCreateGroups,
       fastPath: this.#config.fastPath,

@@ -199,6 +199,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
   return {
     brokerId: brokerId(id),
     dataFolder: '',
+    processes: 1,
     public: { host: '127.0.0.1', port: 0, tls: {} },
     internal: { host: '127.0.0.1', port: 0, tls: { mode: 'require' } },
     management: { host: '127.0.0.1' },

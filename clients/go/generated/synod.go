@@ -5084,14 +5084,14 @@ type ClientInterface interface {
 
 	// GetMetrics Show metrics in the Prometheus text format
 	//
-	// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
+	// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetReady Check whether the broker accepts requests
 	//
-	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5147,7 +5147,7 @@ type ClientInterface interface {
 
 	// CheckBrokerStop Check whether writes would continue without a broker
 	//
-	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
 	//
 	// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
 	CheckBrokerStop(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5850,7 +5850,7 @@ func (c *Client) GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*h
 
 // GetMetrics Show metrics in the Prometheus text format
 //
-// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
+// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5867,7 +5867,7 @@ func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // GetReady Check whether the broker accepts requests
 //
-// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
 //
 // Corresponds with GET /readyz (the `GetReady` operationId).
 func (c *Client) GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6003,7 +6003,7 @@ func (c *Client) KillBroker(ctx context.Context, broker BrokerPath, reqEditors .
 
 // CheckBrokerStop Check whether writes would continue without a broker
 //
-// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
 //
 // Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
 func (c *Client) CheckBrokerStop(ctx context.Context, broker BrokerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -12482,7 +12482,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetMetricsWithResponse Show metrics in the Prometheus text format
 	//
-	// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
+	// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -12491,7 +12491,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetReadyWithResponse Check whether the broker accepts requests
 	//
-	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -12563,7 +12563,7 @@ type ClientWithResponsesInterface interface {
 
 	// CheckBrokerStopWithResponse Check whether writes would continue without a broker
 	//
-	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -17335,7 +17335,7 @@ func (c *ClientWithResponses) GetLiveWithResponse(ctx context.Context, reqEditor
 
 // GetMetricsWithResponse Show metrics in the Prometheus text format
 //
-// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
+// Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17350,7 +17350,7 @@ func (c *ClientWithResponses) GetMetricsWithResponse(ctx context.Context, reqEdi
 
 // GetReadyWithResponse Check whether the broker accepts requests
 //
-// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17470,7 +17470,7 @@ func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker
 
 // CheckBrokerStopWithResponse Check whether writes would continue without a broker
 //
-// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -189,6 +189,11 @@ export class Gateway {
     return { port: this.#listener.port }
   }
 
+  /** Serves a connection to the port that the processes of a machine share. False if the gateway has closed. */
+  adopt(socket: Socket): boolean {
+    return this.#listener.adopt(socket)
+  }
+
   /**
    * Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. While writes are
    * among them, it waits up to `writesMs`, because their clients would not know whether they were stored.

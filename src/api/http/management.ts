@@ -10,7 +10,8 @@ import { PROBE_PATHS, probeResponse } from './routes/probes.ts'
 import type { GatewayOptions } from './options.ts'
 import { mayBeRebound } from './server/cors.ts'
 
-export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log'> {
+export interface ManagementOptions
+  extends Pick<GatewayOptions, 'metrics' | 'log'>, Partial<Pick<GatewayOptions, 'machine'>> {
   readonly health: () => Health
 }
 
@@ -66,7 +67,7 @@ export class ManagementServer {
   }
 }
 
-function managementApp({ health, metrics, log }: ManagementOptions) {
+function managementApp({ health, metrics, log, machine }: ManagementOptions) {
   const app = new Hono<{ Bindings: HttpBindings }>()
   app.use(async (c, next) => {
     c.header('Cache-Control', 'no-store')
@@ -80,7 +81,7 @@ function managementApp({ health, metrics, log }: ManagementOptions) {
   for (const path of PROBE_PATHS)
     app.get(path, (c) => {
       // The broker reports that it is not ready before it closes any port.
-      const { status, body } = probeResponse(path, health(), { isClosing: false, isShown: true })
+      const { status, body } = probeResponse(path, health(), { isClosing: false, isShown: true, machine })
       return c.json(body, status)
     })
   app.notFound((c) => {

@@ -16,6 +16,13 @@ export interface DevSupervisor {
   kill(broker: string): void
 }
 
+/** The machine whose processes share a port with this broker. */
+export interface SharedMachine {
+  readonly sharedPort: number
+  /** Undefined if all its processes are ready. */
+  whyNotReady(): string | undefined
+}
+
 const MIB = 1024 * 1024
 
 export const DEFAULT_GATEWAY_OPTIONS = {
@@ -24,6 +31,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   console: 'on' as 'on' | 'read-only' | 'off',
   /** Set only under `synod dev`. */
   dev: undefined as DevSupervisor | undefined,
+  /** Set only with several `processes`. */
+  machine: undefined as SharedMachine | undefined,
   /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   allowedOrigins: [] as readonly string[],
   /** Topics that any web page may produce to and read, including pages opened from a file. */

@@ -26,8 +26,8 @@ export interface ListenerOptions {
 /** The idle time after which TCP sends keep-alive probes. They detect clients that vanish while they wait. */
 const KEEP_ALIVE_PROBE_MS = 30_000
 /** Linux's default limit. A client that finds the backlog full tries again only after seconds. */
-const BACKLOG = 4_096
-const TCP_OPTIONS = {
+export const BACKLOG = 4_096
+export const TCP_OPTIONS = {
   allowHalfOpen: true,
   noDelay: true,
   keepAlive: true,
@@ -42,6 +42,8 @@ export class Listener {
   readonly #front: TlsFront | undefined
   readonly #pace = new ReadPace()
   readonly #places = new WeakMap<Socket, Claim>()
+  /** The TCP server does not count these. */
+  readonly #adopted = new Set<Socket>()
 
   constructor(options: ListenerOptions) {
     const { name, front, connectionsMax: capacity } = options
@@ -54,6 +56,19 @@ export class Listener {
       loser: 'oldest',
     })
     this.#tcp = createServer(TCP_OPTIONS, (socket) => this.#accept(socket))
+  }
+
+  /** Serves a connection that another process has accepted. After `close`, it gives up the socket unread and returns false. */
+  adopt(socket: Socket): boolean {
+    if (!this.#tcp.listening) {
+      socket.destroy()
+      return false
+    }
+    // The kernel has kept the other options.
+    socket.allowHalfOpen = TCP_OPTIONS.allowHalfOpen
+    this.#adopted.add(socket.once('close', () => this.#adopted.delete(socket)))
+    this.#accept(socket)
+    return true
   }
 
   #accept(socket: Socket): void {
@@ -103,11 +118,14 @@ export class Listener {
   }
 
   /** Stops accepting, and closes idle connections and handshakes. Resolves when the caller has closed the others. */
-  close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => this.#tcp.close(() => resolve()))
+  async close(): Promise<void> {
+    const closed = [
+      new Promise((resolve) => this.#tcp.close(resolve)),
+      ...[...this.#adopted].map((socket) => new Promise((resolve) => socket.once('close', resolve))),
+    ]
     this.#pace.close()
     this.#front?.close()
     this.#options.http.close()
-    return closed
+    await Promise.all(closed)
   }
 }

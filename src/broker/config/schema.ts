@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { PROCESSES_MAX } from '../../base/ids.ts'
 
 /** One setting, with its names in a file, on the command line and in the environment. */
 export interface ConfigField {
@@ -28,6 +29,10 @@ export const SCHEMA = z.strictObject({
     .min(1)
     .default('./data')
     .describe('Folder for the journal and the index. Each broker needs its own.'),
+  processes: z
+    .union([z.literal('auto'), z.int().min(1).max(PROCESSES_MAX)], `auto, or 1 to ${PROCESSES_MAX}`)
+    .default(1)
+    .describe('How many brokers share this machine, its public port and its memory: 1 to 16, or auto.'),
   public: z
     .strictObject({
       host: host.default('127.0.0.1').describe('Address to listen on for clients.'),
@@ -235,7 +240,8 @@ export function valueOfText(path: string, text: string): unknown {
   const schema = SETTINGS.get(path)
   const inner = schema === undefined ? undefined : core(schema)
   if (inner instanceof z.ZodBoolean) return text === 'true' ? true : text === 'false' ? false : text
-  if (inner instanceof z.ZodNumber) return /^-?\d+$/.test(text) ? Number(text) : text
+  if (inner instanceof z.ZodNumber || inner instanceof z.ZodUnion)
+    return /^-?\d+$/.test(text) ? Number(text) : text
   if (inner instanceof z.ZodArray)
     return text
       .split(',')

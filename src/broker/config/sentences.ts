@@ -65,6 +65,8 @@ function expectation(issue: Issue): string {
       return `one of ${issue.values.join(', ')}`
     case 'invalid_format':
       return issue.format === 'guid' ? 'an id as `synod cluster` shows it' : `a valid ${issue.format}`
+    case 'invalid_union':
+      return issue.message
     default:
       return `different: ${issue.message}`
   }

@@ -1,21 +1,16 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { localUrl } from '../client/probe.ts'
+import { brokerSpecs, type BrokerOptions } from '../dev/broker-specs.ts'
 import { lockFolder } from '../dev/cluster-file.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
-import {
-  brokerSpecs,
-  Supervisor,
-  type BrokerEvent,
-  type BrokerOptions,
-  type RunningProcess,
-} from '../dev/supervisor.ts'
 import { untilReady, watchCluster, watchSlowStart } from '../dev/watch.ts'
 import { prepareAccess, welcomeText, type DevAccess, type DevCluster } from '../dev/welcome.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { asCommandError } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { stopRequest } from '../process/signals.ts'
+import { Supervisor, type BrokerEvent, type RunningProcess } from '../supervisor/supervisor.ts'
 
 interface DevOptions extends BrokerOptions {
   readonly brokers?: number

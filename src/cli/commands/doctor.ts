@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
+import { PROCESS_ID_STEP } from '../../base/ids.ts'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
 import { internalNetwork } from '../../broker/config/network-rules.ts'
+import { planProcesses } from '../../broker/config/processes.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
@@ -13,6 +15,7 @@ import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.
 import { checkPartitions } from '../doctor/partitions.ts'
 import { probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkCaller, checkCertificateFiles, checkSecrets, checkStrayKeys } from '../doctor/secrets.ts'
+import { checkSpread } from '../doctor/spread.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
 import { countText } from '../process/text.ts'
@@ -90,10 +93,11 @@ function settingsOf(options: DoctorOptions, flags: ConfigFlags) {
       env: process.env,
       flags: isNamed ? flags : { ...flags, brokerId: '1' },
     })
+    const { note } = planProcesses(config)
     const sentence = isNamed ? 'The settings are valid.' : 'No broker id is set. Checking the defaults.'
-    const doubts = warnings.map((each) =>
-      warning('settings', each, '`synod config print` shows the settings in use.'),
-    )
+    const doubts = warnings
+      .concat(note ?? [])
+      .map((each) => warning('settings', each, '`synod config print` shows the settings in use.'))
     return { config, isNamed, found: [ok('settings', sentence), ...doubts] }
   } catch (error) {
     const sentences = messageOf(error).split('\n')
@@ -120,7 +124,8 @@ async function examineMachine(
 ): Promise<readonly Finding[]> {
   const answering = await brokerAt(listenerUrl(config.public), credentials)
   // A different broker on this port blocks the start like any other program.
-  const broker = named === undefined || answering === String(named) ? answering : undefined
+  const machine = config.processes === 1 ? Number(answering) : Number(answering) % PROCESS_ID_STEP
+  const broker = named === undefined || machine === named ? answering : undefined
   return [
     ...(await checkFolder(config.dataFolder, named)),
     ...(await checkDisk(config.dataFolder)),
@@ -152,6 +157,7 @@ async function examineCluster(cluster: ClusterClient, isUrlNamed: boolean): Prom
       ...checkCluster(probed),
       ...checkSecrets(probed.brokers),
       ...('level' in partitions ? [partitions] : checkPartitions(partitions, probed.brokers)),
+      ...checkSpread(probed.brokers, 'level' in partitions ? [] : partitions),
       ...groups,
     ]
   } catch (error) {

@@ -16,7 +16,7 @@ const COMMANDS: Readonly<
     load: async () => (await import('./dev.ts')).addDev,
   },
   serve: {
-    summary: 'run one broker in this process',
+    summary: 'run a broker, or several with --processes',
     load: async () => (await import('./serve.ts')).addServe,
   },
   topic: {

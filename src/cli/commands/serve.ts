@@ -1,11 +1,15 @@
 import { Option, type Command } from 'commander'
 import { createLogger } from '../../base/observability/logger.ts'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/config/config.ts'
+import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { configFields, type ConfigField } from '../../broker/config/schema.ts'
+import { listenerUrl } from '../client/probe.ts'
 import { paceGarbageCollection } from '../process/broker-process.ts'
 import { asCommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { STOP_SIGNALS } from '../process/signals.ts'
+import { runMachine } from '../supervisor/machine.ts'
+import { SupervisorLink } from '../supervisor/supervisor-link.ts'
 
 export type ConfigFlags = ConfigInput['flags']
 
@@ -14,6 +18,8 @@ interface ServeOptions {
   readonly readyJson?: boolean
   /** From `synod dev`: after how many milliseconds it restarts a broker, or 'never'. */
   readonly devRestart?: string
+  /** From the supervisor of a machine: which of its processes this is, such as '0/4'. */
+  readonly process?: string
 }
 
 /** The line that `--ready-json` prints for the parent process. */
@@ -32,9 +38,10 @@ const STOP_TIMEOUT_MS = 8_000
 export function addServe(program: Command, output: Output): void {
   const command = program
     .command('serve')
-    .description('run one broker in this process')
+    .description('run a broker, or several with --processes')
     .option('--ready-json', 'print one line of JSON when ready, and stop when standard input ends')
     .addOption(new Option('--dev-restart <ms>').hideHelp())
+    .addOption(new Option('--process <index/count>').hideHelp())
   const flags = addConfigFlags(command)
   command.action(async (options: ServeOptions) => serve(options, flags(), output))
 }
@@ -69,9 +76,17 @@ async function serve(options: ServeOptions, flags: ConfigFlags, output: Output):
   const stopRequested = stopRequest(options.readyJson === true)
   try {
     const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
+    if (options.process !== undefined) {
+      const [index = 0, count = 1] = options.process.split('/').map(Number)
+      const link = new SupervisorLink(config.public.port)
+      return await run(processConfig(config, index, count), stopRequested, options, output, link)
+    }
     const logger = createLogger({ level: 'warn', facts: { broker: config.brokerId } })
     for (const warning of warnings) logger.warn({}, warning)
-    await run(config, stopRequested, options, output)
+    const { count, note } = planProcesses(config)
+    if (note !== undefined) logger.warn({}, note)
+    if (count === 1) await run(config, stopRequested, options, output)
+    else await runSeveral(config, count, stopRequested, options, output)
   } catch (error) {
     const failure = asCommandError(error)
     if (options.readyJson === true) {
@@ -87,11 +102,38 @@ async function serve(options: ServeOptions, flags: ConfigFlags, output: Output):
   }
 }
 
+async function runSeveral(
+  config: BrokerConfig,
+  count: number,
+  stopRequested: Promise<void>,
+  { readyJson: isJson = false }: ServeOptions,
+  output: Output,
+): Promise<void> {
+  const id = String(config.brokerId)
+  const url = config.publicUrl ?? listenerUrl(config.public)
+  const onReady = (ids: readonly string[]): void => {
+    const line: ReadyLine = { ready: true, id, url, pid: process.pid }
+    output.line(
+      isJson
+        ? JSON.stringify(line)
+        : `Brokers ${ids.join(', ')} serve ${url} (data in ${config.dataFolder}).`,
+    )
+  }
+  const logger = createLogger({ level: config.logLevel === 'error' ? 'warn' : config.logLevel })
+  if ((await runMachine({ config, count, logger, stopRequested, onReady })) === 'stopped') return
+  output.line(
+    isJson
+      ? JSON.stringify({ removed: true, id })
+      : 'All brokers of this machine were removed from the cluster; its data folder can be deleted.',
+  )
+}
+
 async function run(
   config: BrokerConfig,
   stopRequested: Promise<void>,
   { readyJson: isJson = false, devRestart }: ServeOptions,
   output: Output,
+  machine?: SupervisorLink,
 ): Promise<void> {
   paceGarbageCollection(config.memory.budgetBytes)
   // LevelDB has no setting for the mode of its files.
@@ -101,10 +143,11 @@ async function run(
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }
-  const starting = startBroker(config, dev)
+  const starting = startBroker(config, { dev, machine })
   // A stop request must also work while the start hangs.
   const broker = await Promise.race([starting, stopRequested.then(() => undefined)])
   if (broker === undefined) return stopWithin(async () => (await starting).stop())
+  machine?.serve(broker)
   const isStopRequested = await Promise.race([
     broker.ready.then(() => false),
     broker.done.then(() => true),

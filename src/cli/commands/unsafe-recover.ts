@@ -4,6 +4,7 @@ import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { SynodError } from '../../base/errors.ts'
 import { brokerId } from '../../base/ids.ts'
 import { loadConfig } from '../../broker/config/config.ts'
+import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { recoveryJson } from '../../services/metadata/port/operation.ts'
 import { asCommandError, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
@@ -29,10 +30,16 @@ async function recover(options: Options, flags: ConfigFlags, output: Output): Pr
   const { recoverUnsafely } = await import('../../broker/broker.ts')
   try {
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
+    const { count } = planProcesses(config)
+    const siblings = Array.from({ length: count - 1 }, (_, before) =>
+      processConfig(config, before + 1, count),
+    )
     const by = `${userInfo().username}@${hostname()}`
     const lost = options.lost?.map(brokerId)
     // As text, it is the response of the API: members that are undefined are left out.
-    const json = JSON.stringify(recoveryJson(await recoverUnsafely(config, { isDryRun, lost, by })))
+    const json = JSON.stringify(
+      recoveryJson(await recoverUnsafely(processConfig(config, 0, count), { isDryRun, lost, by }, siblings)),
+    )
     output.line(
       options.json === true
         ? json

@@ -9,7 +9,7 @@ import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts
 import { isUnauthenticated } from '../client/errors.ts'
 import { outColors } from '../process/output.ts'
 import { countText, shellWord } from '../process/text.ts'
-import type { RunningProcess } from './supervisor.ts'
+import type { RunningProcess } from '../supervisor/supervisor.ts'
 
 /** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */
 export type DevAccess = 'open' | 'admin-key' | 'own-key'

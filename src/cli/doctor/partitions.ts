@@ -109,7 +109,7 @@ function neededCount({ config, replicas }: PartitionView): number {
   return inSyncNeeded(replicas.length, config?.minInSync)
 }
 
-function examples(partitions: readonly PartitionView[]): string {
+export function examples(partitions: readonly PartitionView[]): string {
   const named = partitions.slice(0, EXAMPLES_MAX).map(({ topic, partition }) => `${topic}/${partition}`)
   return partitions.length > EXAMPLES_MAX ? `${named.join(', ')}, …` : named.join(', ')
 }

@@ -13,7 +13,8 @@ export type HealthEntry = Schemas['BrokerHealth']
 export interface BrokerView
   extends
     HealthEntry,
-    Pick<Schemas['Broker'], 'url' | 'state' | 'reason' | 'pendingStore' | 'version' | 'disk'> {
+    Pick<Schemas['Broker'], 'url' | 'state' | 'reason' | 'pendingStore' | 'version' | 'disk'>,
+    Partial<Pick<Schemas['Broker'], 'failureDomain'>> {
   readonly own: BrokerReadiness
 }
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { BrokerSpec } from '../../../src/cli/dev/supervisor.ts'
+import type { BrokerSpec } from '../../../src/cli/supervisor/supervisor.ts'
 
 /** How a stand-in for a broker behaves. */
 export type Manner = 'good' | 'fails' | 'ends-early' | 'stubborn' | 'removed' | 'removed-before'

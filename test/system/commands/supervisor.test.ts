@@ -11,7 +11,7 @@ import {
   type BrokerEvent,
   type BrokerSpec,
   type SupervisorOptions,
-} from '../../../src/cli/dev/supervisor.ts'
+} from '../../../src/cli/supervisor/supervisor.ts'
 import { CommandError } from '../../../src/cli/process/errors.ts'
 import { errorOf } from '../../support/errors.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -19,7 +19,7 @@ import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { fakeBroker } from './fake-broker.ts'
 
-const MODULE = new URL('../../../src/cli/dev/supervisor.js', import.meta.url).href
+const MODULE = new URL('../../../src/cli/supervisor/supervisor.js', import.meta.url).href
 const LOCK_MODULE = new URL('../../../src/cli/dev/cluster-file.js', import.meta.url).href
 
 function isRunning(pid: number): boolean {

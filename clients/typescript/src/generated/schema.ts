@@ -737,7 +737,7 @@ export interface paths {
         };
         /**
          * Check whether writes would continue without a broker
-         * @description Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+         * @description Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. If the broker is one of several processes of a machine, the check is for all of them together. Needs `observe`.
          */
         get: operations["checkBrokerStop"];
         put?: never;
@@ -821,7 +821,7 @@ export interface paths {
         };
         /**
          * Check whether the broker accepts requests
-         * @description The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+         * @description The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue. On a port that several processes share, it passes only if all of them are ready.
          */
         get: operations["getReady"];
         put?: never;
@@ -881,7 +881,7 @@ export interface paths {
         };
         /**
          * Show metrics in the Prometheus text format
-         * @description Returns the counters, gauges and histograms of this broker only. Needs `observe`.
+         * @description Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics. Needs `observe`.
          */
         get: operations["getMetrics"];
         put?: never;

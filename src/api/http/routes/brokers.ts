@@ -102,7 +102,8 @@ export const BROKER_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a ' +
         'majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store ' +
-        'consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time.',
+        'consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. ' +
+        'If the broker is one of several processes of a machine, the check is for all of them together.',
       request: { params: brokerParams },
       responses: { 200: jsonResponse('The result.', stopCheckSchema) },
       problems: ['not-found'],

@@ -1,9 +1,12 @@
+import type { IncomingMessage } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
+import { SynodError } from '../../../base/errors.ts'
 import type { Health } from '../../../base/status.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { jsonResponse, textResponse } from '../api/responses.ts'
+import type { GatewayOptions, SharedMachine } from '../options.ts'
 import { RequestCredentials } from '../server/credentials.ts'
 
 interface Verdict {
@@ -51,7 +54,8 @@ export const PROBE_ENDPOINTS: readonly Endpoint[] = [
     summary: 'Check whether the broker accepts requests',
     description:
       'The readiness probe. It passes if the broker has recovered, has reached a controller, and is not ' +
-      'shutting down. It still passes without a majority, because reads continue.',
+      'shutting down. It still passes without a majority, because reads continue. On a port that several ' +
+      'processes share, it passes only if all of them are ready.',
   }),
   probe({
     path: '/writez',
@@ -76,10 +80,19 @@ export const PROBE_ENDPOINTS: readonly Endpoint[] = [
       tags: ['management'],
       access: 'observe',
       summary: 'Show metrics in the Prometheus text format',
-      description: 'Returns the counters, gauges and histograms of this broker only.',
+      description:
+        'Returns the counters, gauges and histograms of this broker only. A port that several processes share has no metrics.',
       responses: { 200: textResponse('The metrics.', 'text/plain') },
+      problems: ['not-found'],
     },
-    handle: async (c) => c.text(await c.env.options.metrics(), 200),
+    handle: async (c) => {
+      const machine = machineBehind(c.env.options, c.env.incoming)
+      if (machine === undefined) return c.text(await c.env.options.metrics(), 200)
+      // Each scrape would reach another process, so its counters would jump.
+      throw new SynodError('not-found', 'Several processes share this port, and each has its own metrics.', {
+        hint: `Collect /metrics from the port of each process: ${machine.sharedPort + 1} and up.`,
+      })
+    },
   }),
 ]
 
@@ -110,19 +123,35 @@ function probe(route: Probe): Endpoint {
       const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
         isClosing: c.env.service.closing.aborted,
         isShown,
+        machine: machineBehind(c.env.options, c.env.incoming),
       })
       return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })
     },
   })
 }
 
-/** The same on the public and on the management port. `isShown`: the caller may see the reasons. */
+/** Set if the request came through the port that the processes of a machine share. */
+function machineBehind({ machine }: GatewayOptions, { socket }: IncomingMessage): SharedMachine | undefined {
+  return machine !== undefined && socket.localPort === machine.sharedPort ? machine : undefined
+}
+
+interface ProbeCircumstances {
+  readonly isClosing: boolean
+  /** The caller may see the reasons. */
+  readonly isShown: boolean
+  /** Set if `/readyz` answers for all processes of this machine. */
+  readonly machine: SharedMachine | undefined
+}
+
+/** The same on the public and on the management port. */
 export function probeResponse(
   path: ProbePath,
   health: Health,
-  { isClosing, isShown }: { readonly isClosing: boolean; readonly isShown: boolean },
+  { isClosing, isShown, machine }: ProbeCircumstances,
 ) {
-  const { isOk, reason, clockWarning }: Verdict = CHECKS[path](health, isClosing)
+  const ofOthers = path === '/readyz' && health.ready ? machine?.whyNotReady() : undefined
+  const judged = ofOthers === undefined ? health : { ...health, ready: false, reason: ofOthers }
+  const { isOk, reason, clockWarning }: Verdict = CHECKS[path](judged, isClosing)
   return isOk
     ? ({ status: 200, body: { status: 'ok', ...(isShown && { clockWarning }) } } as const)
     : ({ status: 503, body: { status: 'unavailable', ...(isShown && { reason, clockWarning }) } } as const)

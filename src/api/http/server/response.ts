@@ -177,8 +177,12 @@ export function leaderAddress(
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
   const [leader] = leaders
   if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined
-  const url = cluster.brokers().find(({ id }) => id === leader)?.publicUrl
-  return url === undefined ? undefined : `${url.replace(/\/$/, '')}${path}?${search}`
+  const urlOf = (broker: number) => cluster.brokers().find(({ id }) => id === broker)?.publicUrl
+  const url = urlOf(leader)
+  // Behind a proxy, the processes of a machine have one URL. A redirect to it would come back on the same connection.
+  return url === undefined || url === urlOf(cluster.broker)
+    ? undefined
+    : `${url.replace(/\/$/, '')}${path}?${search}`
 }
 
 /** The redirect to `leaderAddress`, if there is one. */

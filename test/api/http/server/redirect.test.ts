@@ -47,6 +47,14 @@ test('a request without a single remote leader is served locally', async (t) => 
   await api.get('/v1/topics/t/records?redirect=yes').expect(problem('invalid-parameter'))
 })
 
+test('a broker does not redirect to a leader that has its own URL', async (t) => {
+  const { api, ports } = await openWithTopic(t)
+  const self = ports.cluster.brokers()[0]!
+  ports.cluster.brokers = () => [self, { ...self, id: brokerId(2) }]
+  ports.log.leaders.set(0, brokerId(2))
+  await api.get('/v1/topics/t/partitions/0/records?redirect=true').expect(200)
+})
+
 test('a producer is redirected if one broker leads all its partitions', async (t) => {
   const { call, ports } = await openBesideBroker2(t, { partitions: 2 })
   ports.log.leaders.set(0, brokerId(2))

@@ -1,13 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, renameSync, statSync } from 'node:fs'
-import { hostname } from 'node:os'
-import { join } from 'node:path'
+import { closeSync, openSync, renameSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { isLoopback } from '../../base/loopback.ts'
-import { localUrl } from '../client/probe.ts'
-import { brokerProcess } from '../process/broker-process.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
-import type { DevClusterFile } from './cluster-file.ts'
 
 /** How one broker's process is started. */
 export interface BrokerSpec {
@@ -15,8 +9,8 @@ export interface BrokerSpec {
   readonly command: string
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Receives the standard error of the process. */
-  readonly logFile: string
+  /** Receives the standard error of the process. Default: the standard error of this one. */
+  readonly logFile?: string
 }
 
 export type BrokerEvent =
@@ -37,6 +31,8 @@ export interface SupervisorOptions {
   /** The time between SIGTERM and SIGKILL. */
   readonly killAfterMs: number
   readonly onEvent: (event: BrokerEvent) => void
+  /** Gets each new process, which then has an IPC channel. */
+  readonly onSpawn?: (id: string, child: ChildProcess) => void
 }
 
 interface Broker {
@@ -108,14 +104,16 @@ export class Supervisor {
   /** Resolves when the process reports ready. */
   #launch(broker: Broker, isRestart: boolean): Promise<void> {
     const { spec } = broker
-    const log = openLog(spec.logFile)
+    const { onSpawn } = this.#options
+    const log = spec.logFile === undefined ? 'inherit' : openLog(spec.logFile)
     const child = spawn(spec.command, spec.args, {
       env: spec.env,
-      stdio: ['pipe', 'pipe', log],
+      stdio: ['pipe', 'pipe', log, ...(onSpawn === undefined ? [] : ['ipc' as const])],
       // With a separate process group, Ctrl-C reaches only the supervisor, which then stops the brokers.
       detached: process.platform !== 'win32',
     })
-    closeSync(log)
+    if (log !== 'inherit') closeSync(log)
+    onSpawn?.(spec.id, child)
     // Nothing is written to this pipe, and 'close' already reports the exit.
     child.stdin?.on('error', () => undefined)
     broker.child = child
@@ -136,7 +134,7 @@ export class Supervisor {
             failure ??
               new CommandError(
                 EXIT.unavailable,
-                `Broker ${spec.id} did not start: ${reason}; see ${spec.logFile}.`,
+                `Broker ${spec.id} did not start: ${reason}; see ${spec.logFile ?? 'the log above'}.`,
               ),
           )
           if (!this.#isStopping) this.#onEnded(broker, pid, sentence)
@@ -205,66 +203,4 @@ function openLog(path: string): number {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size > LOG_FILE_BYTES_MAX) renameSync(path, `${path}.old`)
   return openSync(path, 'a', 0o600)
-}
-
-/** The path of the running `synod` script. */
-const [, MAIN = ''] = process.argv
-
-/** Options that `synod dev` passes to its brokers. Lists are comma-separated. */
-export interface BrokerOptions {
-  readonly host: string
-  readonly memory?: string
-  readonly allowedOrigins?: string
-  readonly anyOriginTopics: string
-}
-
-/** The `synod serve` command of each broker. */
-export function brokerSpecs(
-  folder: string,
-  cluster: DevClusterFile,
-  { host, memory, allowedOrigins, anyOriginTopics }: BrokerOptions,
-  restartDelayMs: number | undefined,
-): BrokerSpec[] {
-  const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
-  const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
-  return cluster.brokers.map(({ id, publicPort, internalPort }) => {
-    const dataFolder = join(folder, `broker-${id}`)
-    mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
-    const settings = {
-      '--broker-id': String(id),
-      '--data-folder': dataFolder,
-      '--public-host': host,
-      '--public-port': String(publicPort),
-      '--internal-host': '127.0.0.1',
-      '--internal-port': String(internalPort),
-      '--seeds': seeds,
-      '--dev-restart': String(restartDelayMs ?? 'never'),
-      '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
-      '--any-origin-topics': anyOriginTopics,
-      ...(memory === undefined ? {} : { '--memory': memory }),
-      ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),
-    }
-    const flags = [
-      '--ready-json',
-      '--auto-create-topics',
-      ...(isLoopback(host) ? [] : ['--insecure-plaintext']),
-    ]
-    return {
-      id: String(id),
-      command: process.execPath,
-      args: [...execArgv, MAIN, 'serve', ...flags, ...Object.entries(settings).flat()],
-      env,
-      logFile: join(folder, `broker-${id}.log`),
-    }
-  })
-}
-
-/** Drops inherited SYNOD_ settings, which are meant for a single broker. Keeps the secret out of the process list. */
-function brokerEnvironment(clusterSecret: string): Record<string, string | undefined> {
-  const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
-  return { ...Object.fromEntries(others), SYNOD_CLUSTER_SECRET: clusterSecret }
-}
-
-function publicName(host: string): string {
-  return host === '0.0.0.0' || host === '::' ? hostname() : host
 }

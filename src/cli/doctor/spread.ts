@@ -1,0 +1,32 @@
+import { machineOf } from '../../base/topic.ts'
+import { countText } from '../process/text.ts'
+import { BROKERS_WANTED } from './cluster.ts'
+import { warning, type Finding } from './finding.ts'
+import { examples } from './partitions.ts'
+import type { BrokerView, PartitionView } from './probe.ts'
+
+/** Whether the loss of one machine with several processes would take more than one copy. */
+export function checkSpread(
+  brokers: readonly Pick<BrokerView, 'id' | 'url' | 'failureDomain'>[],
+  partitions: readonly PartitionView[],
+): readonly Finding[] {
+  // The API does not show the internal host, but the processes of a machine share the public one too.
+  const machines = new Map(
+    brokers.map(({ id, url, failureDomain = '' }) => [
+      id,
+      machineOf({ id: Number(id), failureDomain, internalHost: new URL(url).hostname }),
+    ]),
+  )
+  const count = new Set(machines.values()).size
+  if (count === brokers.length) return []
+  if (count < BROKERS_WANTED) {
+    const sentence = `The ${brokers.length} brokers run on ${countText(count, 'machine')}, so the cluster does not tolerate the loss of one.`
+    return [warning('cluster', sentence, 'Run at least three machines.')]
+  }
+  const crowded = partitions.filter(
+    ({ replicas }) => new Set(replicas.map((id) => machines.get(id))).size < Math.min(replicas.length, count),
+  )
+  if (crowded.length === 0) return []
+  const sentence = `${crowded.length} of ${partitions.length} partitions have several replicas on one machine: ${examples(crowded)}.`
+  return [warning('topics', sentence, 'Spread them: synod cluster rebalance --wait')]
+}

@@ -1,0 +1,133 @@
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer, type Server, type Socket } from 'node:net'
+import { BACKLOG, TCP_OPTIONS } from '../../base/listener/listener.ts'
+import { SILENT_MS, type ToBroker, type ToSupervisor } from './messages.ts'
+
+interface Worker {
+  readonly child: ChildProcess
+  /** Undefined until its first report. */
+  reportedAtMs?: number
+  reason: string | undefined
+  isClosed: boolean
+  /** The connection that it has not confirmed yet. It gets no other meanwhile, so one that hangs holds only this one. */
+  offered: Socket | undefined
+  reportsSinceOffer: number
+}
+
+/**
+ * The public port of a machine. It gives each connection to a broker before any byte is read, so TLS and the client's address
+ * are the broker's own. It also tells the brokers whether all of them are ready. DESIGN.md says why it is not `reusePort`.
+ */
+export class SharedPort {
+  readonly #server: Server
+  /** By broker id, the next in turn first. Undefined while a process does not run. */
+  readonly #workers: Map<string, Worker | undefined>
+  readonly #waiting: Socket[] = []
+
+  constructor(ids: readonly string[]) {
+    this.#workers = new Map(ids.map((id) => [id, undefined]))
+    this.#server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
+      this.#waiting.push(socket.on('error', () => socket.destroy()))
+      this.#distribute()
+    })
+    // Counts only the connections that no broker has taken yet.
+    this.#server.maxConnections = BACKLOG
+  }
+
+  /** Rejects with socket errors such as EADDRINUSE. Later errors go to `onError`, and the port stays open. */
+  async listen(
+    { host, port }: { readonly host: string; readonly port: number },
+    onError: (error: Error) => void,
+  ): Promise<void> {
+    await once(this.#server.listen({ host, port, backlog: BACKLOG }), 'listening')
+    this.#server.on('error', onError)
+  }
+
+  /** New connections are refused, which tells a client that it can safely try another machine. */
+  close(): void {
+    this.#server.close()
+  }
+
+  add(id: string, child: ChildProcess): void {
+    const worker: Worker = {
+      child,
+      reason: 'It is starting.',
+      isClosed: false,
+      offered: undefined,
+      reportsSinceOffer: 0,
+    }
+    this.#workers.set(id, worker)
+    child.on('message', (message: ToSupervisor) => {
+      this.#received(worker, message)
+      this.#distribute()
+    })
+    child.once('close', () => {
+      worker.offered?.destroy()
+      if (this.#workers.get(id) === worker) this.#workers.set(id, undefined)
+      this.#distribute()
+    })
+  }
+
+  /** The cluster has removed this broker, so the machine is ready without it. */
+  remove(id: string): void {
+    this.#workers.delete(id)
+  }
+
+  #received(worker: Worker, message: ToSupervisor): void {
+    if (message.kind === 'report') {
+      worker.reportedAtMs = performance.now()
+      worker.reason = message.reason
+      send(worker, { kind: 'machine', reason: this.#whyNotReady() })
+      // Messages keep their order, so the receipt is overdue. Node drops a socket if the receiver has no free descriptor.
+      if (++worker.reportsSinceOffer > 2) {
+        worker.offered?.destroy()
+        worker.offered = undefined
+      }
+      return
+    }
+    const { offered } = worker
+    worker.offered = undefined
+    worker.isClosed = !message.isTaken
+    // This closes only the supervisor's descriptor.
+    if (message.isTaken) offered?.destroy()
+    else if (offered !== undefined) this.#waiting.unshift(offered)
+  }
+
+  #whyNotReady(): string | undefined {
+    const reasons = [...this.#workers].flatMap(([id, worker]) => {
+      const reason = reasonOf(worker)
+      return reason === undefined ? [] : [`Broker ${id} on this machine is not ready. ${reason}`]
+    })
+    return reasons.sort()[0]
+  }
+
+  /** Only if no broker is ready do the others get connections, so that a probe learns the reason. */
+  #distribute(): void {
+    if (this.#waiting.length === 0) return
+    const open = [...this.#workers].flatMap(([id, worker]) =>
+      worker?.reportedAtMs === undefined || worker.isClosed || !worker.child.connected ? [] : { id, worker },
+    )
+    const ready = open.filter(({ worker }) => reasonOf(worker) === undefined)
+    for (const { id, worker } of ready.length > 0 ? ready : open) {
+      if (worker.offered !== undefined) continue
+      worker.offered = this.#waiting.shift()
+      if (worker.offered === undefined) return
+      worker.reportsSinceOffer = 0
+      send(worker, { kind: 'connection' }, worker.offered)
+      this.#workers.delete(id)
+      this.#workers.set(id, worker)
+    }
+  }
+}
+
+function reasonOf(worker: Worker | undefined): string | undefined {
+  if (worker === undefined) return 'Its process has ended, and is about to be restarted.'
+  const isSilent = performance.now() - (worker.reportedAtMs ?? Infinity) > SILENT_MS
+  return isSilent ? 'Its process does not respond.' : worker.reason
+}
+
+function send({ child }: Worker, message: ToBroker, socket?: Socket): void {
+  // Sending fails only if the process has ended, which 'close' reports.
+  child.send(message, socket, { keepOpen: true }, () => {})
+}
