@@ -9,6 +9,7 @@ import { Bodies } from './bodies.ts'
 import { deliverTo } from './followers.ts'
 import { startCeiling } from './systems/ceiling.ts'
 import { startEtcd } from './systems/etcd.ts'
+import { startMachine } from './systems/machine.ts'
 import { startNats } from './systems/nats.ts'
 import { startSynod } from './systems/synod.ts'
 import { startSynodWithTls } from './systems/synod-tls.ts'
@@ -22,7 +23,7 @@ const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise
   etcd: startEtcd,
 }
 const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
-  [--against CHECKOUT | --tls] [--warm-up SECONDS]
+  [--against CHECKOUT | --tls | --processes COUNT] [--warm-up SECONDS]
 Runs the same workloads on Synod and other systems in turn. See bench/README.md.`
 /**
  * Warm-up runs repeat until two in a row set no new record. V8 needs about 20 s to optimize hot code, and comparing a
@@ -42,6 +43,8 @@ interface Options {
   readonly against: string | undefined
   /** Compare with a cluster that has TLS and a key. It replaces the same systems. */
   readonly tls: boolean
+  /** Compare one machine with so many processes against the same with one. They replace all systems. */
+  readonly processes: number | undefined
   /** A fixed warm-up per system and workload, in seconds. */
   readonly warmUp: number | undefined
 }
@@ -57,9 +60,13 @@ async function main(): Promise<number> {
   const systems: System[] = []
   try {
     const bodies = new Bodies(folder)
-    const synod = await startSynod(folder, bodies)
+    const { processes } = options
+    const synod = await (processes === undefined
+      ? startSynod(folder, bodies)
+      : startMachine(folder, bodies, processes))
     systems.push(synod)
-    if (options.tls) systems.push(await startSynodWithTls(folder, bodies))
+    if (processes !== undefined) systems.push(await startMachine(folder, bodies, 1))
+    else if (options.tls) systems.push(await startSynodWithTls(folder, bodies))
     else if (options.against === undefined) systems.push(await startCeiling(folder, bodies))
     else {
       const other = await startSynod(
@@ -103,6 +110,7 @@ function readOptions(): Options | undefined {
     allowPositionals: true,
     options: {
       peers: { type: 'string' },
+      processes: { type: 'string' },
       against: { type: 'string' },
       'warm-up': { type: 'string' },
       rounds: { type: 'string', default: '3' },
@@ -114,13 +122,18 @@ function readOptions(): Options | undefined {
   const names = positionals.length === 0 ? WORKLOADS.map(({ name }) => name) : positionals
   const workloads = WORKLOADS.filter(({ name }) => names.includes(name))
   const { against, syncs, tls } = values
-  const defaultPeers = against === undefined && !tls ? Object.keys(PEERS) : []
+  const processes = values.processes === undefined ? undefined : Number(values.processes)
+  const defaultPeers = against === undefined && !tls && processes === undefined ? Object.keys(PEERS) : []
   const peers = values.peers?.split(',').filter((name) => name !== '') ?? defaultPeers
   const warmUp = values['warm-up'] === undefined ? undefined : Number(values['warm-up'])
   const [rounds, seconds] = [Number(values.rounds), Number(values.seconds)]
   const isKnown = workloads.length === new Set(names).size && peers.every((name) => name in PEERS)
-  const isCounted = [rounds, seconds, warmUp ?? 1].every((count) => Number.isInteger(count) && count > 0)
-  return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs, against, tls, warmUp } : undefined
+  const isCounted = [rounds, seconds, warmUp ?? 1, (processes ?? 2) - 1].every(
+    (count) => Number.isInteger(count) && count > 0,
+  )
+  return isKnown && isCounted
+    ? { workloads, peers, rounds, seconds, syncs, against, tls, processes, warmUp }
+    : undefined
 }
 
 /** Systems alternate within each round, so that changes in the machine's load affect all of them. */
