@@ -66,7 +66,7 @@ export class Gateway {
     const pace = ({ remoteAddress: address = '' }: Socket) =>
       strangersTurn(service, { address, isProbe: false })
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
-    this.#fastPath = new FastPath(this.#dispatcher, options)
+    this.#fastPath = new FastPath(this.#dispatcher, this.service.closing, options)
     const broker = String(ports.cluster.broker)
     this.#subscribe = new UpgradeHandler(context, origins)
     this.#server = this.#createServer({

@@ -29,10 +29,14 @@ export async function findTopic(
 
 /**
  * Creates a missing topic if `autoCreateTopics` is on and the caller may manage it. Concurrent requests share one creation.
- * Errors: 'overloaded', and those of `findTopic` and `Topics.create`.
+ * Returns a promise only if this broker does not know the topic. Errors: 'overloaded', and those of `findTopic` and `Topics.create`.
  */
-export async function findOrCreateTopic(caller: Caller, name: string): Promise<Topic> {
+export function findOrCreateTopic(caller: Caller, name: string): Topic | Promise<Topic> {
   rejectInternalTopic(name)
+  return caller.ports.topics.known(name) ?? findOrCreateUnknown(caller, name)
+}
+
+async function findOrCreateUnknown(caller: Caller, name: string): Promise<Topic> {
   checkName('topic', name)
   const topic = await caller.ports.topics.find(name)
   if (topic !== undefined) return topic

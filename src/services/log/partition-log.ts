@@ -213,10 +213,10 @@ export class PartitionLog implements Log {
     return this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
   }
 
-  async #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
-    const read = await local.read(request)
-    const isCutOff = !this.#router.reachesLeader(local.group)
-    return isCutOff ? { ...read, isLeaderless: true } : read
+  #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
+    return local
+      .read(request)
+      .then((read) => (this.#router.reachesLeader(local.group) ? read : { ...read, isLeaderless: true }))
   }
 
   /** Asks the other replicas one at a time, and skips those that fail. */

@@ -50,6 +50,18 @@ test('a plain GET on a WebSocket endpoint returns a wscat command', async (t) =>
     .expect(problem('upgrade-required', { hint }))
 })
 
+test('a hint repeats no character of the path or the origin that a shell would interpret', async (t) => {
+  const { api } = await openGateway(t)
+  const hintOf = async (path: string, origin?: string) =>
+    ((await api.get(path).set(origin === undefined ? {} : { origin })).body as { hint: string }).hint
+  assert.doesNotMatch(await hintOf('/v1/topics/$(id);/subscribe'), /\$\(id/)
+  assert.match(
+    await hintOf('/v1/topics', 'https://a.example:81'),
+    /--allowed-origins https:\/\/a.example:81\)/,
+  )
+  assert.match(await hintOf('/v1/topics', 'https://a;id'), /--allowed-origins ORIGIN\)/)
+})
+
 test('an invalid parameter is quoted, and the hint says what is valid', async (t) => {
   const { api } = await openGateway(t)
   for (const [path, detail, hint] of [

@@ -94,6 +94,8 @@ test('a follower that is behind has the leader answer, and only the leader says 
   cluster.network.healAll()
   const read = cluster.read(behind, topic, { fromOffset: 2 })
   const beyond = cluster.read(behind, topic, { fromOffset: 4 })
+  // It may fail while the test still waits for the other read.
+  beyond.catch(() => {})
   assert.equal(highWatermark(cluster, behind, topic), 1)
   assert.deepEqual(await cluster.finish(read), ['c'])
   assert.deepEqual((await cluster.refused(beyond, 'offset-out-of-range')).facts, { highWatermark: 3 })

@@ -90,7 +90,7 @@ test('plain HTTP gets a problem with the right URL, and has no effect', async ()
   const { status, sideEffects, hint } = (await response.json()) as Record<string, unknown>
   assert.deepEqual([status, sideEffects, hint], [400, 'none', `Use https://${address} instead.`])
   assert.equal((await tlsCall(`https://${address}`, { ca })).status, 404)
-  const forged = await supertest(`http://127.0.0.1:${broker.publicPort}`).get('/').set('Host', '$(id)')
+  const forged = await supertest(`http://127.0.0.1:${broker.publicPort}`).get('/a;id').set('Host', '$(id)')
   assert.match(forged.text, /Use https:\/\/localhost\/ instead/)
   const [error] = (await once(new WebSocket(`ws://127.0.0.1:${broker.publicPort}/v1/ws`), 'error')) as [Error]
   assert.match(error.message, /400/)

@@ -3,17 +3,15 @@ import type { Socket } from 'node:net'
 import { disconnect } from '../../../base/listener/raw-socket.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
-import type { ProduceTarget, WholeRequest } from '../dispatch.ts'
+import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
 import { CHUNK_OVERHEAD_BYTES, FREE_BYTES } from '../server/accounted-request.ts'
 import type { TextResponse } from '../server/response.ts'
 import { parseSimpleHead, type SimpleHead } from './simple-head.ts'
 
 /** What a connection needs from the fast path as a whole. */
 export interface FastHost {
-  readonly isClosing: boolean
-  /** Undefined unless the URL is that of a produce. */
-  targetOf(url: string): ProduceTarget | undefined
-  dispatch(request: WholeRequest): void
+  readonly dispatcher: Pick<Dispatcher, 'produceTargetOf' | 'dispatchWhole'>
+  readonly closing: AbortSignal
   textOf(response: TextResponse): string
   /** The connection waits for its first request, or for the rest of one. */
   setWaiting(connection: FastConnection, isWaiting: boolean): void
@@ -125,7 +123,7 @@ export class FastConnection implements WholeRequest {
     else {
       this.isBusy = true
       this.#host.setWaiting(this, false)
-      this.#host.dispatch(this)
+      this.#host.dispatcher.dispatchWhole(this)
     }
     return true
   }
@@ -135,7 +133,7 @@ export class FastConnection implements WholeRequest {
     this.#bytes = chunk
     this.#filled = chunk.length
     // Node's server knows what to do with a client that does not read, and tells clients of a shutdown.
-    if (this.#socket.writableNeedDrain || this.#host.isClosing || !this.#readHead(chunk)) return false
+    if (this.#socket.writableNeedDrain || this.#host.closing.aborted || !this.#readHead(chunk)) return false
     const length = this.head.text.length + this.head.bodyLength
     if (chunk.length > length) return false
     if (length > FREE_BYTES) {
@@ -151,7 +149,8 @@ export class FastConnection implements WholeRequest {
     const latest = this.head as SimpleHead | undefined
     if (latest !== undefined && chunk.toString('latin1', 0, latest.text.length) === latest.text) return true
     const head = parseSimpleHead(chunk, this.#socket)
-    const target = head && (head.url === latest?.url ? this.target : this.#host.targetOf(head.url))
+    const target =
+      head && (head.url === latest?.url ? this.target : this.#host.dispatcher.produceTargetOf(head.url))
     if (head === undefined || target === undefined) return false
     this.head = head
     this.target = target

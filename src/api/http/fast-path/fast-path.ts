@@ -1,9 +1,9 @@
-import { STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
-import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
+import type { Dispatcher } from '../dispatch.ts'
 import type { GatewayOptions } from '../options.ts'
+import { responseHead } from '../server/http-connection.ts'
 import type { TextResponse } from '../server/response.ts'
 import { FastConnection, type FastHost } from './fast-connection.ts'
 
@@ -12,8 +12,8 @@ const WAITING_CHECK_MS = 100
 
 /** Serves simple produce requests without Node's HTTP server. See DESIGN.md. */
 export class FastPath implements FastHost {
-  isClosing = false
-  readonly #dispatcher: Dispatcher
+  readonly dispatcher: Dispatcher
+  readonly closing: AbortSignal
   readonly #options: GatewayOptions
   readonly #connections = new Set<FastConnection>()
   /** True for those that the latest check has seen. */
@@ -22,8 +22,9 @@ export class FastPath implements FastHost {
   /** The last lines of each response's head, and the second that they name. */
   #headEnd = { second: 0, text: '' }
 
-  constructor(dispatcher: Dispatcher, options: GatewayOptions) {
-    this.#dispatcher = dispatcher
+  constructor(dispatcher: Dispatcher, closing: AbortSignal, options: GatewayOptions) {
+    this.dispatcher = dispatcher
+    this.closing = closing
     this.#options = options
   }
 
@@ -41,18 +42,8 @@ export class FastPath implements FastHost {
     connection.start()
   }
 
-  targetOf(url: string): ProduceTarget | undefined {
-    return this.#dispatcher.produceTargetOf(url)
-  }
-
-  dispatch(request: WholeRequest): void {
-    this.#dispatcher.dispatchWhole(request)
-  }
-
   /** The bytes that Node's server would send. No header value can contain a line break, because no simple request does. */
   textOf({ status, headers, body }: TextResponse): string {
-    let head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`
-    for (const name in headers) head += `${name}: ${headers[name] as string}\r\n`
     const second = Math.floor(Date.now() / 1_000)
     if (second !== this.#headEnd.second) {
       const date = new Date(second * 1_000).toUTCString()
@@ -62,7 +53,7 @@ export class FastPath implements FastHost {
         text: `Date: ${date}\r\nConnection: keep-alive\r\nKeep-Alive: timeout=${timeout}\r\n\r\n`,
       }
     }
-    return `${head}Content-Length: ${Buffer.byteLength(body)}\r\n${this.#headEnd.text}${body}`
+    return `${responseHead(status, headers)}Content-Length: ${Buffer.byteLength(body)}\r\n${this.#headEnd.text}${body}`
   }
 
   setWaiting(connection: FastConnection, isWaiting: boolean): void {
@@ -85,9 +76,8 @@ export class FastPath implements FastHost {
     }
   }
 
-  /** Begins a shutdown. Requests that have not been dispatched yet go to Node's server. */
+  /** For a shutdown. Requests that have not been dispatched yet go to Node's server. */
   closeIdleConnections(): void {
-    this.isClosing = true
     for (const connection of this.#waiting.keys()) connection.handOver()
     for (const connection of this.#connections) if (!connection.isBusy) connection.close()
   }

@@ -132,7 +132,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       try {
         const draft = draftFromRequest(request, query, headers['record-timestamp'])
         const options = appendOptionsOf(request, headers, query.acks)
-        const topic = write.knownTopic() ?? (await write.findTopic())
+        const found = write.findTopic()
+        const topic = found instanceof Promise ? await found : found
         const plan = planAppend(request, topic, { draft, partition: query.partition }, options)
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere
@@ -173,7 +174,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       try {
         const options = appendOptionsOf(request, headers, query.acks)
         const records = parseBatch(request.body)
-        const plan = planAppend(request, write.knownTopic() ?? (await write.findTopic()), records, options)
+        const found = write.findTopic()
+        const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)

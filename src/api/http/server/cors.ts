@@ -4,6 +4,7 @@ import { hostname } from 'node:os'
 
 import { SynodError } from '../../../base/errors.ts'
 import { isLocalhost, isLoopback } from '../../../base/loopback.ts'
+import { wellFormedHost } from '../../service/caller.ts'
 import type { GatewayContext } from './context.ts'
 import type { RequestHead } from './request.ts'
 
@@ -94,7 +95,7 @@ export class OriginGuard {
       origin === 'null' || origin.startsWith('file:')
         ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics), and no groups. ' +
           'Add the topic there, or serve the page from an origin in allowedOrigins.'
-        : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, ` +
+        : `Add it to allowedOrigins (--allowed-origins ${pastableOrigin(origin)}). If the client is not a browser, ` +
           "omit the Origin header instead (Python's websocket-client: suppress_origin=True)."
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }
@@ -271,4 +272,10 @@ function withoutDefaultPort(host: string, protocol: string): string {
 
 function hostOf(url: string | undefined): string | undefined {
   return url !== undefined && URL.canParse(url) ? new URL(url).hostname : undefined
+}
+
+/** An operator may paste the hint from the log into a shell. */
+function pastableOrigin(origin: string): string {
+  const [, scheme, host] = /^([a-z][a-z\d+.-]*):\/\/(.*)$/i.exec(origin) ?? []
+  return wellFormedHost(host) === undefined ? 'ORIGIN' : `${scheme}://${host}`
 }

@@ -1,4 +1,4 @@
-import { STATUS_CODES, type IncomingMessage, ServerResponse } from 'node:http'
+import { STATUS_CODES, type OutgoingHttpHeaders, type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
@@ -284,8 +284,14 @@ export function endWithResponse(
     'Content-Length': Buffer.byteLength(body),
     Connection: 'close',
   }
-  const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`)
-  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? 'Error'}\r\n${lines.join('')}\r\n${body}`)
+  socket.end(`${responseHead(status, all)}\r\n${body}`)
   const timer = setTimeout(() => socket.destroy(), lingerMs)
   socket.once('close', () => clearTimeout(timer))
+}
+
+/** The status line and these headers, without the empty line. No value may contain a line break. */
+export function responseHead(status: number, headers: OutgoingHttpHeaders): string {
+  let head = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? 'Error'}\r\n`
+  for (const name in headers) head += `${name}: ${headers[name] as string}\r\n`
+  return head
 }

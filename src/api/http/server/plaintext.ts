@@ -9,7 +9,8 @@ export function refusePlaintext(
   response: ServerResponse,
   { requestId, broker }: { readonly requestId: string; readonly broker: string },
 ): void {
-  const path = url.startsWith('/') ? (url.split('?', 1)[0] ?? '/') : '/'
+  // People paste the hint into a shell, so it repeats only a plain path.
+  const path = /^\/[\w./%-]*(?=\?|$)/.exec(url)?.[0] ?? '/'
   const scheme = headers.upgrade?.toLowerCase() === 'websocket' ? 'wss' : 'https'
   const exposure =
     headers.authorization === undefined ? '' : ' The credentials in this request were not encrypted.'

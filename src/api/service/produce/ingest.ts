@@ -20,7 +20,11 @@ import {
 export const INGEST_RECORDS_MAX = 10_000
 
 /** Finds the topic of an ingest. Errors: 'invalid-parameter', and those of `Caller.authorize` and `findOrCreateTopic`. */
-export function findIngestTopic(caller: Caller, topicName: string, options: AppendOptions): Promise<Topic> {
+export async function findIngestTopic(
+  caller: Caller,
+  topicName: string,
+  options: AppendOptions,
+): Promise<Topic> {
   caller.authorize({ rule: 'produce', topic: topicName })
   if (allowsGaps(options))
     throw new SynodError(

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 
-import { hasCode, rejectInternalTopic, requireLevel, SynodError } from '../../../base/errors.ts'
+import { hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
@@ -48,14 +48,8 @@ export class ProduceRequest {
     this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
   }
 
-  /** Saves the wait of `findTopic` if this broker knows the topic. Errors: those of `rejectInternalTopic`. */
-  knownTopic(): Topic | undefined {
-    rejectInternalTopic(this.#need.topic)
-    return this.#caller.ports.topics.known(this.#need.topic)
-  }
-
-  /** Errors: those of `findOrCreateTopic`. */
-  findTopic(): Promise<Topic> {
+  /** Like `findOrCreateTopic`. */
+  findTopic(): Topic | Promise<Topic> {
     return findOrCreateTopic(this.#caller, this.#need.topic)
   }
 

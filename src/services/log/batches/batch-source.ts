@@ -154,11 +154,15 @@ export class ReplicaBatches {
 
   /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
   from(offset: number, limits: ReadLimits): Batches | Promise<Batches> {
-    const { recordsMax, bytesMax } = limits
+    return this.inMemory(offset, limits) ?? this.#loadInTurn(offset, limits)
+  }
+
+  /** Like `from`, or undefined if that needs the disk. */
+  inMemory(offset: number, { recordsMax, bytesMax }: ReadLimits): Batches | undefined {
+    if (offset < this.#owner.logStart) return undefined
     return (
       this.#tail.from(offset, recordsMax, bytesMax) ??
-      this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax) ??
-      this.#loadInTurn(offset, limits)
+      this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax)
     )
   }
 

@@ -177,8 +177,12 @@ export class Partition implements HostedGroup {
     if (from >= this.highWatermark && bounds.waitMs > 0)
       await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
+    // A live reader gets the batch that was just applied, without another wait.
     const batches =
-      from < this.highWatermark ? await this.#unlessStopped(() => this.#readBatches(from, bounds)) : []
+      from >= this.highWatermark
+        ? []
+        : (this.#batches.inMemory(from, bounds) ??
+          (await this.#unlessStopped(() => this.#readBatches(from, bounds))))
     const read = { batches, logStart: this.logStart, highWatermark: this.highWatermark }
     return this.isCurrent ? read : { ...read, isPartial: true }
   }

@@ -65,7 +65,7 @@ export class SessionProduces {
     try {
       write = new ProduceRequest(caller, frame.topic, data.length)
       const records = codec.recordsOf(data, frame)
-      const topic = await this.#inOrder(frame.topic, write.findTopic())
+      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic()))
       const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
       const results = resultsJson(caller, plan, await write.append(plan))
       if (connection.isOpen) connection.write([codec.produced(id, results)])
