@@ -94,16 +94,11 @@ export class ControllerCalls {
     try {
       await this.#group.reached(response.slot, LEARN_TIMEOUT_MS)
     } catch (error) {
-      // The command is committed, so this must never be reported as a failure.
-      throw new SynodError(
-        'outcome-unknown',
-        'The change is committed, but this broker has not applied it yet.',
-        {
-          hint: 'Check again in a moment, or ask another broker.',
-          retryAfterMs: 1_000,
-          cause: error,
-        },
-      )
+      throw committedBut('this broker has not applied it yet', {
+        hint: 'Check again in a moment, or ask another broker.',
+        retryAfterMs: 1_000,
+        cause: error,
+      })
     }
     return response
   }
@@ -121,6 +116,11 @@ export class ControllerCalls {
     const routed = { group: CONTROLLER_GROUP, replicas: this.#group.voters }
     return this.#router.atLeader(routed, this.#request, request, CONTROLLER_TIMEOUT_MS)
   }
+}
+
+/** The error for whatever goes wrong after a change. Any other code would tell the client that nothing has changed. */
+export function committedBut(problem: string, options: ConstructorParameters<typeof SynodError>[2]): SynodError {
+  return new SynodError('outcome-unknown', `The change is committed, but ${problem}.`, options)
 }
 
 function effectOf(request: ControllerRequest): CallEffect {

@@ -10,7 +10,7 @@ import {
 } from '../../base/topic.ts'
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
-import type { ControllerCalls } from './controller-calls.ts'
+import { committedBut, type ControllerCalls } from './controller-calls.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 
 /**
@@ -21,7 +21,6 @@ export class TopicDirectory {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #requireWritable: () => void
-  readonly #creating = new Map<string, Promise<{ readonly topic: Topic; readonly created: boolean }>>()
   readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
 
   constructor(group: MetadataGroup, calls: ControllerCalls, requireWritable: () => void) {
@@ -71,7 +70,6 @@ export class TopicDirectory {
     return this.#group.metadata.suggest(name, isVisible)
   }
 
-  /** Concurrent requests with default settings share one command, since many producers often auto-create one topic. */
   async create(
     name: string,
     spec: TopicSpec,
@@ -79,19 +77,7 @@ export class TopicDirectory {
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     this.#requireWritable()
     rejectInternalTopic(name)
-    const isPlain =
-      spec.partitions === undefined &&
-      spec.replicationFactor === undefined &&
-      Object.keys(spec.config).length === 0
-    const inFlight = isPlain ? this.#creating.get(name) : undefined
-    if (inFlight !== undefined) return inFlight.then(({ topic }) => ({ topic, created: false }))
-    const creating = this.#create(name, spec, by)
-    if (isPlain) {
-      this.#creating.set(name, creating)
-      const forget = () => this.#creating.delete(name)
-      creating.then(forget, forget)
-    }
-    return creating
+    return this.#create(name, spec, by)
   }
 
   /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
@@ -169,8 +155,6 @@ export class TopicDirectory {
   #mustFind(name: string, id: TopicId | undefined): Topic {
     const topic = this.#group.metadata.topic(name)
     if (topic !== undefined && topic.id === id) return topic
-    throw new SynodError('topic-not-found', `Topic '${name}' was deleted in the meantime.`, {
-      hint: 'Create it again if it is still needed.',
-    })
+    throw committedBut(`topic '${name}' has been deleted since`, { hint: 'Create it again if it is still needed.' })
   }
 }

@@ -148,6 +148,16 @@ test('concurrent creates of one name create one topic', async (t) => {
   assert.equal(new Set(outcomes.map(({ topic }) => topic.id)).size, 1)
 })
 
+test('a change is not reported as without effect when its topic is deleted before the response', async (t) => {
+  const { cluster, controller, directory } = await withController(t)
+  await cluster.finish(directory(1).create('orders', PLAIN))
+  const altering = directory(controller()).alter('orders', { config: {}, partitions: 2 }, undefined)
+  const deleting = directory(controller()).delete('orders', undefined)
+  const { message } = await cluster.refused(altering, 'outcome-unknown')
+  assert.equal(message, "The change is committed, but topic 'orders' has been deleted since.")
+  await cluster.finish(deleting)
+})
+
 test('any broker can alter and delete a topic, conditional on its revision', async (t) => {
   const { cluster, directory } = await withController(t)
   const { topic } = await cluster.finish(directory(1).create('orders', PLAIN))

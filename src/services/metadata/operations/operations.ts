@@ -3,8 +3,7 @@ import type { BrokerId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Operation, PlannedMove } from '../port/operation.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { SynodError } from '../../../base/errors.ts'
-import type { ControllerCalls } from '../controller-calls.ts'
+import { committedBut, type ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../machine/metadata-group.ts'
 import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './operation-obstacles.ts'
 import { checkAdmission } from './operation-admission.ts'
@@ -102,7 +101,7 @@ export class Operations {
     invariant(id !== undefined, 'The response names the operation.')
     const operation = this.#group.metadata.operation(id)
     if (operation !== undefined) return operation
-    throw new SynodError('not-found', `Operation ${id} has ended and is no longer stored.`)
+    throw committedBut(`operation ${id} has ended and is no longer stored`, { hint: 'See GET /v1/cluster for its effect.' })
   }
 }
 
