@@ -245,7 +245,8 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   const pending = parts.connections.pendingOn(socket)
   const lastValid = pending.findLast((response) => response.req.complete)
   const respond = (): void => reject(error, socket, parts)
-  if (pending.some((response) => response.headersSent)) return respond()
+  // A stream may never end.
+  if (pending.some((response) => response.headersSent && !response.writableEnded)) return respond()
   if (lastValid !== undefined) return void lastValid.once('close', respond)
   const turn = parts.pace(socket as Socket)
   if (turn === undefined) respond()

@@ -29,6 +29,14 @@ test('a produce gets its real result even if invalid HTTP follows it', async (t)
   assert.match(second, /^HTTP\/1\.1 400 Bad Request\r\n[^]*"code":"malformed-request"/)
 })
 
+test('a produce gets its result even if a rejected request and invalid HTTP follow it', async (t) => {
+  const { port } = await openWithTopic(t)
+  const { socket, received, closed } = await rawConnection(t, port)
+  socket.end(`${PRODUCE}${PRODUCE.replace('/t/', '/../')}\0`)
+  await closed
+  assert.match(received(), /^HTTP\/1\.1 201 Created\r\n[^]*is ambiguous/)
+})
+
 test('a half-closed client gets its response, but long polls end', async (t) => {
   const { ports, port, url, topic } = await openWithTopic(t)
   let store: () => void = () => undefined
