@@ -48,10 +48,14 @@ RIGHT_REJECTIONS = re.compile(
             "is not a valid value for 'issuer'",
             # A pattern cannot limit a duration that has a unit.
             "is not a valid value for 'delay'",
+            # Which brokers exist is not a matter of the schema.
+            "There is no broker",
             # This depends on the group's mode.
             "An ordered group cannot replay",
             # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
             "needs either 'records' or 'state'",
+            "needs either lists of records or 'all'",
+            "applies only to records that are",
             "does not say what happened to the delivery",
         ]
     )
