@@ -39,6 +39,7 @@ const PROGRAMS = {
     ],
     baseline: ['bench/baseline', 'throughput and latency of three brokers on this machine'],
     'catch-up': ['bench/catch-up', 'reading from the beginning, and its effect on readers at the end'],
+    chart: ['bench/chart', 'draws the latest comparisons with NATS for the README'],
     console: ['bench/console', 'the console in Chromium: load time, bytes, long tasks, CPU and memory'],
     durability: ['bench/durability', 'no receipt before the fdatasync of a majority (needs strace)'],
     failover: ['bench/failover', 'kill -9 of the leader under load'],

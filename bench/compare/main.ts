@@ -98,7 +98,7 @@ async function main(): Promise<number> {
         await printSyncs(taking, workload, options.seconds, folder)
       results.push({ workload: workload.name, systems: Object.fromEntries(rounds) })
     }
-    await saveResult('compare.json', results)
+    await saveResult(`compare-node-${parseInt(process.versions.node)}.json`, results)
     return 0
   } finally {
     for (const system of systems) await system.stop()

@@ -19,9 +19,10 @@ export async function withCluster(
   }
 }
 
+export const RESULTS = new URL('../../../bench/results/', import.meta.url)
+
 /** Writes JSON to `bench/results`. */
 export async function saveResult(name: string, result: unknown): Promise<void> {
-  const folder = new URL('../../../bench/results/', import.meta.url)
-  await mkdir(folder, { recursive: true })
-  await writeFile(new URL(name, folder), `${JSON.stringify(result, null, 2)}\n`)
+  await mkdir(RESULTS, { recursive: true })
+  await writeFile(new URL(name, RESULTS), `${JSON.stringify(result, null, 2)}\n`)
 }

@@ -20,7 +20,7 @@ const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n'
 
 /** A gateway, and the methods of the requests that Node's server has parsed for it. */
 async function open(t: TestContext, options: Partial<GatewayOptions> = {}) {
-  const opened = await openWithTopic(t, options)
+  const opened = await openWithTopic(t, { fastPath: true, ...options })
   const parsedByNode: unknown[] = []
   const note = (message: unknown): void => {
     const { socket, method } = (message as { request: IncomingMessage }).request
