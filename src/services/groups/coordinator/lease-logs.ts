@@ -22,7 +22,7 @@ export function usableLogs(
   demand: { readonly leases: number; readonly records: number },
 ): readonly LogRange[] {
   const countMax = GROUP_LIMITS.runsPerDelivery + demand.leases
-  let logs = known.filter(
+  let logs: readonly LogRange[] = known.filter(
     (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
   )
   // A short list keeps the leased partitions, because a settlement in the same entry may free one.
@@ -34,7 +34,7 @@ export function usableLogs(
   // A full partition comes last. It stays, because a settlement in the same entry may make room.
   const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
   if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
-    logs.sort((a, b) => isFull(a) - isFull(b))
+    logs = logs.toSorted((a, b) => isFull(a) - isFull(b))
   logs = logs.slice(0, countMax)
   if (group.mode === 'ordered' || group.config.order === 'key') return logs
   let missing = demand.records

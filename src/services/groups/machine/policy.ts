@@ -77,7 +77,9 @@ export function countOutcome({ counters }: ConsumerGroup, { as }: RecordOutcome)
 }
 
 /** Round robin, from the partition whose turn it is. */
-export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRange[]): LogRange[] {
+export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRange[]): readonly LogRange[] {
+  // Most leases name one log, and even sorting that allocates several hundred bytes.
+  if (logs.length < 2) return logs
   const distance = ({ partition }: LogRange): number =>
     (partition - turn + partitions.length) % partitions.length
   return logs.toSorted((a, b) => distance(a) - distance(b))

@@ -1,9 +1,9 @@
 import { GROUP_LIMITS } from '../port/settings.ts'
-import type { LeaseCommand, LogRange, RecordRun } from './commands.ts'
+import type { LeaseCommand, LogRange } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
 import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
-import { appendToRuns } from './runs.ts'
+import { appendToRuns, type GrowingRun } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
@@ -18,7 +18,7 @@ const ROUNDING = 0.01
 /** A delivery while its records are chosen. */
 interface Draft {
   readonly id: number
-  readonly runs: RecordRun[]
+  readonly runs: GrowingRun[]
   remaining: number
   count: number
   isIsolated: boolean

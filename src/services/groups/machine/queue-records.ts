@@ -18,7 +18,13 @@ export class QueueRecords {
   }
 
   held({ group, id, runs }: Delivery): RecordId[] {
-    return recordsInRuns(runs).filter((record) => isLeasedTo(find(group, record), id))
+    const held: RecordId[] = []
+    for (const [partition, first, count] of runs) {
+      const records = group.partitions[partition]?.records
+      for (let offset = first; offset < first + count; offset++)
+        if (isLeasedTo(records?.get(offset), id)) held.push({ partition, offset })
+    }
+    return held
   }
 
   attempt(partition: GroupPartition, offset: number): number {

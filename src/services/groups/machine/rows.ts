@@ -80,7 +80,8 @@ export class ShardRows {
       rows.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
     // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
-    const latest = new Map(Array.from(state.dirty, ([entity, exists]) => [keyOf(entity), exists && entity]))
+    const latest = new Map<string, Entity | false>()
+    state.dirty.forEach((exists, entity) => latest.set(keyOf(entity), exists && entity))
     for (const [key, entity] of latest)
       rows.push(row(key, entity ? pack(entity, ROW_FIELDS[entity.kind]) : undefined))
     for (const [partition, chunks] of state.dirtyChunks)
@@ -162,7 +163,8 @@ function chunkRow({ group, index }: GroupPartition, records: Records | undefined
 }
 
 function isSame(a: OpenRecord, b: OpenRecord): boolean {
-  return a === b || ROW_FIELDS.record.every((field) => a[field] === b[field])
+  if (a !== b) for (const field of ROW_FIELDS.record) if (a[field] !== b[field]) return false
+  return true
 }
 
 function pack(source: object, fields: readonly string[]): Values {

@@ -3,23 +3,24 @@ import type { Failure } from '../port/groups.ts'
 import type { RecordId } from '../port/status.ts'
 import type { RecordRun, SettleCommand } from './commands.ts'
 
+export type GrowingRun = [partition: number, first: number, count: number]
+
 /** Merges neighbours, and keeps the order. */
 export function toRuns(records: readonly RecordId[]): RecordRun[] {
-  const runs: RecordRun[] = []
+  const runs: GrowingRun[] = []
   for (const { partition, offset } of records) appendToRuns(runs, partition, offset)
   return runs
 }
 
 /** Returns false if the record would need more than `runsMax` runs. */
 export function appendToRuns(
-  runs: RecordRun[],
+  runs: GrowingRun[],
   partition: number,
   offset: number,
   runsMax = Infinity,
 ): boolean {
   const last = runs.at(-1)
-  if (last?.[0] === partition && last[1] + last[2] === offset)
-    runs[runs.length - 1] = [partition, last[1], last[2] + 1]
+  if (last?.[0] === partition && last[1] + last[2] === offset) last[2]++
   else if (runs.length < runsMax) runs.push([partition, offset, 1])
   else return false
   return true
@@ -45,7 +46,10 @@ export interface RecordVerdict {
 /** One verdict for each record of `runs`, and the named records that are not among them. */
 export function verdictsOf(command: SettleCommand): { verdicts: RecordVerdict[]; foreign: RecordId[] } {
   const { runs, rest, ack = [], release = [], nack = [] } = command
-  const verdicts = recordsInRuns(runs).map((id): RecordVerdict => ({ id, outcome: rest, isNamed: false }))
+  const verdicts: RecordVerdict[] = []
+  for (const [partition, first, count] of runs)
+    for (let offset = first; offset < first + count; offset++)
+      verdicts.push({ id: { partition, offset }, outcome: rest, isNamed: false })
   const foreign: RecordId[] = []
   const name = (
     { partition, offset, delayMs, reason, park }: RecordId & Failure,

@@ -15,7 +15,6 @@ import {
   type LeaseCommand,
   type LogRange,
   type ResultOf,
-  type RecordRun,
   type SettleCommand,
   type TickCommand,
 } from './commands.ts'
@@ -31,7 +30,7 @@ import { QueueLeases } from './queue-leases.ts'
 import { QueueRecords } from './queue-records.ts'
 import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
-import { appendToRuns } from './runs.ts'
+import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
 import { decodeStateCopy } from './state-copy.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
@@ -278,7 +277,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   #describe(delivery: Delivery, isRepeat: boolean): Lease {
     const { group, id, expiresAt, isIsolated } = delivery
     const rules = this.#parts.deliveries[group.mode]
-    const runs: RecordRun[] = []
+    const runs: GrowingRun[] = []
     const attempts: number[] = []
     for (const { partition, offset } of rules.held(delivery)) {
       // Earlier settlements can split a delivery into more runs than a token holds.
