@@ -196,21 +196,28 @@ export class Caller implements Arrival {
    * reason, and when `left` aborts. Errors: those of `authorizeAgain`.
    */
   interrupt(need: Need, left?: AbortSignal): Interrupt {
-    const { closing } = this.service
     const ended = new AbortController()
-    const unwatch = this.watch(need, { end: (error) => ended.abort(error) })
-    const drain = (): void => ended.abort(draining())
+    const stopWatching = this.abortWhenEnded(need, ended)
     const leave = (): void => ended.abort(left?.reason)
-    if (closing.aborted) drain()
-    else if (left?.aborted === true) leave()
-    closing.addEventListener('abort', drain)
+    if (left?.aborted === true) leave()
     left?.addEventListener('abort', leave)
     const release = (): void => {
-      unwatch()
-      closing.removeEventListener('abort', drain)
+      stopWatching()
       left?.removeEventListener('abort', leave)
     }
     return { signal: ended.signal, release }
+  }
+
+  /** Like `interrupt`, for a wait that has its own controller. Returns the function to call when the wait is over. */
+  abortWhenEnded(need: Need, wait: Pick<AbortController, 'abort'>): () => void {
+    const { closing, waits } = this.service
+    const unwatch = this.watch(need, { end: (error) => wait.abort(error) })
+    if (closing.aborted) wait.abort(draining())
+    waits.add(wait)
+    return () => {
+      unwatch()
+      waits.delete(wait)
+    }
   }
 
   #resolve(): void {

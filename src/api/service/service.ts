@@ -1,5 +1,3 @@
-import { setMaxListeners } from 'node:events'
-
 import { SynodError } from '../../base/errors.ts'
 import { FairScheduler } from '../../base/pools/fair-scheduler.ts'
 import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
@@ -31,6 +29,8 @@ export class ApiService {
   readonly newTopics = new Map<string, Promise<Topic>>()
   /** The appends that wait for the log, oldest first. A timer for each would cost more than checking them all in `sweep`. */
   readonly appends = new Set<{ readonly dueMs: number; giveUp(): void }>()
+  /** The waits that a shutdown ends. As listeners of `closing`, each would take longer to add than the one before. */
+  readonly waits = new Set<Pick<AbortController, 'abort'>>()
   readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
   readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)
   readonly #closing = new AbortController()
@@ -41,8 +41,6 @@ export class ApiService {
     this.pools = createPools(options)
     this.longRequests = new LongRequests(ports)
     this.admission = new Admission(options.storingBytesMax)
-    // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
-    setMaxListeners(0, this.#closing.signal)
   }
 
   /** Aborts when the broker begins to shut down. */
@@ -65,6 +63,7 @@ export class ApiService {
   /** Ends long polls and ingests. Each protocol ends its own subscriptions, because it may have to announce that. */
   drain(): void {
     this.#closing.abort()
+    for (const wait of this.waits) wait.abort(draining())
   }
 
   /** Call it when all connections are closed. */

@@ -177,7 +177,7 @@ export class Deliveries {
     const { clock, log, topics } = this.#host
     const { group, lost } = reply!
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
-    const topic = await topics.current({ ...groupKey(ref), partitions })
+    const topic = await topics.current({ topic: ref.topic.name, topicId: ref.topic.id, partitions })
     const origin = { topic, shard: shard.group, group, holder: ref.holder }
     const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
@@ -252,16 +252,26 @@ function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetche
 
 function settleCommand(
   ref: GroupRef,
-  { delivery, done, failed, released, delayMs, rest, extend }: Settlement,
+  { delivery: token, done, failed, released, delayMs, rest, extend }: Settlement,
 ): SettleCommand {
-  const token = decodeToken(ref, delivery)
+  const { group, delivery, runs } = decodeToken(ref, token)
   // The machine cuts a reason exactly. This keeps a long one out of the log.
   const short = <Own extends { reason?: string | undefined }>(failure: Own): Own =>
     failure.reason === undefined
       ? failure
       : { ...failure, reason: failure.reason.slice(0, GROUP_LIMITS.reasonBytes) }
-  const named = { ack: done && toRuns(done), nack: failed?.map(short), release: released && toRuns(released) }
-  return { kind: 'settle', ...token, ...named, delayMs, rest: rest && short(rest), extend }
+  return {
+    kind: 'settle',
+    group,
+    delivery,
+    runs,
+    ack: done && toRuns(done),
+    nack: failed?.map(short),
+    release: released && toRuns(released),
+    delayMs,
+    rest: rest && short(rest),
+    extend,
+  }
 }
 
 function nothing(reply: Fetch['reply'], why: WhyEmpty = 'no-records'): Fetched {

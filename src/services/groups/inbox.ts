@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/time/clock.ts'
+import type { WaitSignal } from '../../base/time/light-abort.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { ignoreExpected } from './coordinator/errors.ts'
 import {
@@ -51,7 +52,7 @@ export class Inbox {
   }
 
   /** Resolves with `retry` if the mailbox is lost or the signal is aborted. */
-  async outcome(ticket: number, mailbox: string, signal: AbortSignal | undefined): Promise<FetchOutcome> {
+  async outcome(ticket: number, mailbox: string, signal: WaitSignal | undefined): Promise<FetchOutcome> {
     if (signal?.aborted) return RETRY
     const { resolve, outcome } = this.#expected.get(ticket)!
     const abort = () => resolve(RETRY)

@@ -12,6 +12,7 @@ import { appendParts, ProduceRequest } from '../../../src/api/service/produce/wr
 import { readPartitionPage, readRecord, readTopicPage } from '../../../src/api/service/read/page.ts'
 import { findTarget, resolveStart, resumeStart } from '../../../src/api/service/read/start.ts'
 import { TopicSubscription } from '../../../src/api/service/read/subscription.ts'
+import { LightAbort } from '../../../src/base/time/light-abort.ts'
 import { textRecord } from '../../support/cluster.ts'
 import { BY_OPERATOR } from '../../support/operator.ts'
 import { callerOf, contextOf } from '../http/support/context.ts'
@@ -44,7 +45,7 @@ test('every operation works without a protocol, and authorizes by itself', async
     limit: 1,
     bytesMax: 1,
     waitMs: 10_000,
-    signal: undefined,
+    signal: new LightAbort(),
     from: undefined,
     mayCreate: false,
   }

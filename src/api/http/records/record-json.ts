@@ -5,10 +5,11 @@ import { timeText } from './timestamp.ts'
 
 /**
  * Encodes a record as one line of JSON, without a line break. Absent fields are omitted. A JSON value appears byte for
- * byte, except that line breaks between tokens become spaces and Unicode line separators are escaped.
+ * byte, except that line breaks between tokens become spaces and Unicode line separators are escaped. `more` has further members, each
+ * after a comma.
  */
-export function recordJson(topicName: string, partition: number, record: StoredRecord): string {
-  return lineOf(linePrefix(topicName, partition), record)
+export function recordJson(topicName: string, partition: number, record: StoredRecord, more = ''): string {
+  return lineOf(linePrefix(topicName, partition), record, valueMember(record), more)
 }
 
 /** Replaces a record that is too large for its reader with its position, its size and the path to fetch it from. */
@@ -39,22 +40,27 @@ export function batchHeads(topicName: string, partition: number, batch: Committe
 }
 
 /** A line of `batchHeads` for a record of a group, without `appendedAt` and `headerList`. */
-export function recordHeadJson(topicName: string, partition: number, record: StoredRecord): string {
-  return lineOf(linePrefix(topicName, partition), record, sizeMembers(record))
+export function recordHeadJson(
+  topicName: string,
+  partition: number,
+  record: StoredRecord,
+  more = '',
+): string {
+  return lineOf(linePrefix(topicName, partition), record, sizeMembers(record), more)
 }
 
 function linePrefix(topicName: string, partition: number): string {
   return `{"topic":${JSON.stringify(topicName)},"partition":${partition},"offset":`
 }
 
-function lineOf(prefix: string, record: StoredRecord, value = valueMember(record)): string {
+function lineOf(prefix: string, record: StoredRecord, value = valueMember(record), more = ''): string {
   let line = `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
   if (typeof record.key === 'string') line += `,"key":${JSON.stringify(record.key)}`
   else if (record.key !== undefined) line += `,"keyBase64":"${base64Of(record.key)}"`
   line += value
   if (record.contentType !== undefined) line += `,"contentType":${JSON.stringify(record.contentType)}`
   if (record.headers.length > 0) line += headerMembers(record.headers)
-  return escapeLineSeparators(`${line}}`)
+  return escapeLineSeparators(`${line}${more}}`)
 }
 
 function valueMember(record: StoredRecord): string {

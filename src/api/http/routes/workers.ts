@@ -2,6 +2,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
+import { LightAbort } from '../../../base/time/light-abort.ts'
 import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
 import { ClientGone } from '../../service/caller.ts'
@@ -39,10 +40,10 @@ import {
 import { durationParameter, flagParameter, idempotencyKey, integerParameter } from '../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../api/responses.ts'
 import { bounded, count, recordSchema } from '../api/schemas.ts'
-import { recordJson, withMembers } from '../records/record-json.ts'
+import { recordJson } from '../records/record-json.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import type { Exchange } from '../server/context.ts'
-import { disconnectSignal } from '../server/http-connection.ts'
+import { abortOnDisconnect } from '../server/http-connection.ts'
 import { reserveUntilSent, sendJson, sendResponse, type FullResponse } from '../server/response.ts'
 
 const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPerDelivery }
@@ -290,10 +291,11 @@ function fetchAndSend(
     waitMs: query.wait ?? DEFAULT_WAIT_MS,
     idempotencyKey: headers['idempotency-key'],
     settle: settlementsOf(query),
-    signal: disconnectSignal(outgoing),
+    signal: new LightAbort(),
     from: query.from,
     mayCreate: query.create !== false,
   }
+  abortOnDisconnect(outgoing, request.signal)
   return fetchDelivery(exchange, params, request, (fetched, topic) => {
     if (outgoing.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
     const response = format(fetched, topic.name, topicIdentity(exchange, topic))
@@ -360,9 +362,10 @@ function recordsResponse(fetched: Fetched, topicName: string, topicId: string): 
   const { delivery, leaseMs, why, lost, records } = fetched
   const lostIds = lost.length > 0 ? lost.map(recordIdText) : undefined
   const head = JSON.stringify({ delivery, leaseMs, topicId, why, lost: lostIds })
-  const lines = records.map(({ partition, record, attempt, source, fence }) =>
-    withMembers(recordJson(topicName, partition, record), { attempt, source, fence }),
-  )
+  const lines = records.map(({ partition, record, attempt, source, fence }) => {
+    const lease = `,"attempt":${attempt},"source":"${source}"${fence === undefined ? '' : `,"fence":${fence}`}`
+    return recordJson(topicName, partition, record, lease)
+  })
   const headers = deliveryHeaders(fetched)
   headers['Content-Type'] = 'application/json'
   return { status: 200, headers, body: `${head.slice(0, -1)},"records":[${lines.join(',')}]}` }

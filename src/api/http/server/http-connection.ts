@@ -172,23 +172,28 @@ export class ConnectionTracker {
 /** Shared, because every request ends with an abort, and a new reason would capture a stack trace each time. */
 const ABORTED: unknown = AbortSignal.abort().reason
 
+/** See `abortOnDisconnect`. */
+export function disconnectSignal(response: ServerResponse): AbortSignal {
+  const left = new AbortController()
+  abortOnDisconnect(response, left)
+  return left.signal
+}
+
 /**
- * Aborts when the client disconnects or half-closes, or when `ended` aborts. A half-closed client may still read, but
+ * Aborts when the client disconnects or half-closes, or when the response has ended. A half-closed client may still read, but
  * it looks the same as one that has left, so open-ended waits must stop.
  */
-export function disconnectSignal(response: ServerResponse): AbortSignal {
+export function abortOnDisconnect(response: ServerResponse, left: Pick<AbortController, 'abort'>): void {
   const { socket } = response.req
-  const left = new AbortController()
   const abort = (): void => left.abort(ABORTED)
   if (socket.readableEnded || response.destroyed) abort()
   // No 'close' event will follow, so the listeners below would leak.
-  if (response.destroyed) return left.signal
-  socket.once('end', abort)
-  response.once('close', () => {
+  if (response.destroyed) return
+  socket.on('end', abort)
+  response.on('close', () => {
     socket.off('end', abort)
     abort()
   })
-  return left.signal
 }
 
 const URL_HINT = 'Percent-encode spaces and non-ASCII characters in the URL: a space is %20.'

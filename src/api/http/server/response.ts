@@ -29,11 +29,14 @@ export function commonHeaders({ requestId, ports }: Caller): OutgoingHttpHeaders
 }
 
 /** CORS does not stop another site from embedding a response. Only a GET can be embedded, so receipts omit these. */
-const NO_EMBEDDING = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Frame-Options': 'DENY' }
+const NO_EMBEDDING: OutgoingHttpHeaders = {
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'X-Frame-Options': 'DENY',
+}
 
 export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
-  for (const [name, value] of Object.entries({ ...commonHeaders(context), ...NO_EMBEDDING }))
-    response.setHeader(name, value!)
+  for (const headers of [commonHeaders(context), NO_EMBEDDING])
+    for (const name in headers) response.setHeader(name, headers[name]!)
 }
 
 /** What `setCommonHeaders` and `sendProblem` send to a request whose body has arrived. */

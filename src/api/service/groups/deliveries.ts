@@ -1,4 +1,5 @@
 import { hasCode, SynodError } from '../../../base/errors.ts'
+import type { LightAbort } from '../../../base/time/light-abort.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type {
   Fetched,
@@ -20,6 +21,8 @@ export const DELAY_MS_MAX = 43_200_000
 export const RELEASE_DELAY_MS = 1_000
 
 export interface DeliveryRequest extends Omit<FetchRequest, 'reserve'> {
+  /** The protocol aborts it when the client has gone, and the service when the caller loses its right or the broker shuts down. */
+  readonly signal: LightAbort
   /** See `FirstUse`. */
   readonly from: string | undefined
   /** A missing group is created, unless the worker has used it before. */
@@ -40,10 +43,10 @@ export async function fetchDelivery(
   caller.authorize(need)
   const ref = await findGroupRef(caller, name)
   if (caller.service.closing.aborted) throw draining()
-  const { signal, release } = caller.interrupt(need, request.signal)
+  const release = caller.abortWhenEnded(need, request.signal)
   let fetched: Fetched
   try {
-    fetched = await fetchOrCreate(caller, ref, request, signal)
+    fetched = await fetchOrCreate(caller, ref, request)
   } catch (error) {
     // A wait that was cancelled for a lost right must report that cause.
     caller.authorizeAgain(need)
@@ -80,23 +83,17 @@ export async function settleDelivery(
 }
 
 /** Fetches first, so that only the first use of a group costs more than one call. */
-async function fetchOrCreate(
-  caller: Caller,
-  ref: GroupRef,
-  request: DeliveryRequest,
-  signal: AbortSignal,
-): Promise<Fetched> {
-  const { mode, worker, limit, bytesMax, waitMs, idempotencyKey, settle } = request
-  const wanted = { mode, worker, limit, bytesMax, waitMs, idempotencyKey, settle, signal }
+async function fetchOrCreate(caller: Caller, ref: GroupRef, request: DeliveryRequest): Promise<Fetched> {
   try {
-    return await fetchCharged(caller, ref, wanted)
+    return await fetchCharged(caller, ref, request)
   } catch (error) {
     // A worker that was waiting or has a delivery used a group that was deleted. A new one would repeat all its work.
-    const isNew = hasCode(error, 'group-not-found') && error.facts['deleted'] !== true && settle === undefined
+    const isNew =
+      hasCode(error, 'group-not-found') && error.facts['deleted'] !== true && request.settle === undefined
     if (!isNew || !request.mayCreate) throw error
   }
   const { id } = await createOnFirstUse(caller, ref, request)
-  return fetchCharged(caller, { ...ref, id }, wanted)
+  return fetchCharged(caller, { ...ref, id }, request)
 }
 
 /**
@@ -108,12 +105,23 @@ export async function fetchCharged(
   ref: GroupRef,
   request: Omit<FetchRequest, 'reserve'>,
 ): Promise<Fetched> {
+  const { mode, limit, bytesMax, waitMs, idempotencyKey, settle, signal } = request
   const worker =
     request.worker ?? ref.holder?.caller.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
   const claim = account.claim('responses')
   const reserve = (byteCount: number): boolean => !account.isEnded && claim.take(byteCount)
   try {
-    return await ports.groups.fetch(ref, { ...request, worker, reserve })
+    return await ports.groups.fetch(ref, {
+      mode,
+      worker,
+      limit,
+      bytesMax,
+      waitMs,
+      idempotencyKey,
+      settle,
+      signal,
+      reserve,
+    })
   } finally {
     claim.release()
   }

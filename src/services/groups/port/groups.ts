@@ -1,3 +1,4 @@
+import type { WaitSignal } from '../../../base/time/light-abort.ts'
 import type { GroupConfig, GroupMode, LeaseTerms } from './settings.ts'
 import type {
   ErrorSummary,
@@ -127,7 +128,7 @@ export interface FetchRequest {
   /** Applied first, without waiting for new records. */
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
-  readonly signal: AbortSignal | undefined
+  readonly signal: WaitSignal | undefined
   /** Charges records that were read to the client. If it returns false, the fetch reads no further ones. */
   readonly reserve?: ((byteCount: number) => boolean) | undefined
 }

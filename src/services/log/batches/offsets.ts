@@ -2,6 +2,7 @@
 // consumer groups rely on that only through this file.
 import { invariant } from '../../../base/invariant.ts'
 import type { CommittedBatch, StoredRecord } from '../port/record.ts'
+import { batchBody, decodeRecords } from '../records/record-batch.ts'
 
 /** The memory of a batch in addition to its body. Without it, tiny batches would exceed a budget many times over. */
 export const BATCH_OVERHEAD_BYTES = 256
@@ -24,9 +25,12 @@ export function recordIndex({ baseOffset }: Span, offset: number): number {
   return offset - baseOffset
 }
 
-/** The batch's records from offset `from` up to, but not including, offset `end`. */
+/**
+ * The batch's records from offset `from` up to, but not including, offset `end`. It decodes only these: workers divide a batch
+ * among all brokers, and `batch.records` would stay in memory at each until a full garbage collection.
+ */
 export function recordsBetween(batch: CommittedBatch, from: number, end: number): readonly StoredRecord[] {
-  return batch.records.slice(recordIndex(batch, from), recordIndex(batch, end))
+  return decodeRecords(batchBody(batch), batch.baseOffset, from, end)
 }
 
 /** The index of the batch that holds `offset`, or -1. */

@@ -322,14 +322,21 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
   return crc32((folded ?? bytes).subarray(header.contentStart))
 }
 
-/** All records, values as views into `body`. Throws `MalformedBatchError`. */
-export function decodeRecords(body: Uint8Array, baseOffset: number): StoredRecord[] {
+/** The records from offset `from` up to `until`, by default all. Values are views into `body`. Throws `MalformedBatchError`. */
+export function decodeRecords(
+  body: Uint8Array,
+  baseOffset: number,
+  from = 0,
+  until = Infinity,
+): StoredRecord[] {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
   const records: StoredRecord[] = []
   const { appendedAtMs } = header
   eachRecord(bytes, header, (start, end, index) => {
-    records.push(readStoredRecord(bytes, { start, end, offset: baseOffset + index, appendedAtMs }))
+    const offset = baseOffset + index
+    if (offset >= from && offset < until)
+      records.push(readStoredRecord(bytes, { start, end, offset, appendedAtMs }))
   })
   return records
 }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { test, type TestContext } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
@@ -65,8 +64,8 @@ test('records that do not fit the memory budget are released, unless a retry may
 })
 
 test('pipelined fetches run one at a time, and records that arrive after a disconnect are released', async (t) => {
-  const fetch = t.mock.fn<ConsumerGroups['fetch']>((_, { signal }) =>
-    once(signal!, 'abort').then(() => FETCHED),
+  const fetch = t.mock.fn<ConsumerGroups['fetch']>(
+    (_, { signal }) => new Promise((resolve) => signal!.addEventListener('abort', () => resolve(FETCHED))),
   )
   const { port, settlements } = await open(t, { fetch })
   const { socket } = await rawConnection(t, port)
