@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
+import { createSynodClient } from '../../clients/typescript/src/client.ts'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
 import { call } from '../../test/system/api.ts'
 import { cpuSeconds, pidsOf } from '../support/processes.ts'
@@ -23,6 +24,8 @@ export async function throughput(
     'HTTP, 100 per request': overHttp(Math.ceil(workers / 4), 100),
     [`sessions with a credit of ${CREDIT}, 10 per ack`]: (group: string) =>
       subscribeAll(spreadOver(SESSIONS), group, records),
+    [`client.work with a concurrency of ${CREDIT}`]: (group: string) =>
+      workAll(spreadOver(SESSIONS), group, records),
   }).map(([name, drain]) => ({ name, drain, rates: [] as number[], micros: [] as number[] }))
   await fillTopic(urls[0]!, JOBS, records, bytes)
   // Round 0 warms up the JIT compiler.
@@ -52,6 +55,17 @@ async function fetchAll(url: string, group: string, limit: number): Promise<void
     done = deliveryOf(body)
   }
   connection.close()
+}
+
+/** The TypeScript library, with one record per handler. Resolves when the acks of `count` records are durable. */
+async function workAll(urls: readonly string[], group: string, count: number): Promise<void> {
+  const stop = new AbortController()
+  const options = { group, concurrency: CREDIT, signal: stop.signal }
+  let left = count
+  const handle = (): void => {
+    if (--left === 0) stop.abort()
+  }
+  await Promise.all(urls.map((url) => createSynodClient(url, { WebSocket }).work('jobs', options, handle)))
 }
 
 interface Frame {

@@ -10,8 +10,13 @@ import { encodeFrame } from '../../clients/typescript/src/frames.ts'
 
 export const LEASE_MS = 6_000
 
-/** Runs `work` with two handlers in virtual time. The test plays the broker, and decides when each handler returns. */
-export async function scriptedGroup(t: TestContext, mode: GroupMode, options: ClientOptions = {}) {
+/** Runs `work` in virtual time. The test plays the broker, and decides when each handler returns. */
+export async function scriptedGroup(
+  t: TestContext,
+  mode: GroupMode,
+  options: ClientOptions = {},
+  concurrency = 2,
+) {
   let nowMs = 0
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
   t.mock.method(performance, 'now', () => nowMs)
@@ -43,7 +48,7 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
   const stop = new AbortController()
   const started: GroupRecord[] = []
   const returns: (() => void)[] = []
-  const ended = client.work('t', { group: 'g', concurrency: 2, signal: stop.signal }, (record) => {
+  const ended = client.work('t', { group: 'g', concurrency, signal: stop.signal }, (record) => {
     started.push(record)
     return new Promise<void>((resolve) => returns.push(resolve))
   })
@@ -78,9 +83,9 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
         records: offsets.map((offset) => ({ partition: 0, offset })),
         ...fields,
       }),
-    /** Lets the oldest running handler return. */
-    async finish() {
-      returns.shift()!()
+    /** Lets the oldest running handlers return. */
+    async finish(count = 1) {
+      for (const resolve of returns.splice(0, count)) resolve()
       await turn()
     },
     /** Time passes, but no timer runs. */

@@ -300,3 +300,19 @@ test('takes a reused key for a duplicate, but not the failure of another partiti
   results[1] = { problem: { code: 'offset-mismatch' } }
   await assert.rejects(client.produce('out', [{}, {}], { from: started[1] }), /idempotency-key-reused/)
 })
+
+test('acks a lone job at once, combines the next acks and their credit, and names the one record that was lost', async (t) => {
+  const group = await scriptedGroup(t, 'queue', {}, 6)
+  const acks = () => group.socket().sent.flatMap(({ done }) => (done === undefined ? [] : [String(done)]))
+  await group.records([0, 1, 2, 3, 4, 5], { delivery: 'D', leaseMs: LEASE_MS })
+  await group.finish()
+  await group.finish(3)
+  assert.deepEqual(acks(), ['0@0'])
+  assert.deepEqual(group.sent('credit', 'records'), [6, 1, 3])
+  await group.confirm()
+  assert.deepEqual(acks(), ['0@0', '0@1,0@2,0@3'])
+  await group.finish(2)
+  assert.deepEqual(acks(), ['0@0', '0@1,0@2,0@3', '0@4,0@5'])
+  await group.receive({ type: 'acked', id: group.sent('ack', 'id')[1], lost: ['0@2'] })
+  assert.match(group.warnings.join(), /^The ack of record 0@2 of .* too late/)
+})

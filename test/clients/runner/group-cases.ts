@@ -39,6 +39,7 @@ const CASES: readonly Entry[] = [
   ['group-reasons', handlers.reasons, 'queue'],
   ['group-batch-loop', handlers.batchLoop],
   ['group-keys', handlers.keyOrder, 'queue'],
+  ['group-acks', handlers.combinedAcks, 'queue'],
   ['group-first-use', members.firstUse],
   ['group-members', members.members],
   ['group-handover', members.handover],

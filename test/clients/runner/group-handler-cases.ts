@@ -176,6 +176,25 @@ export async function limits(scene: GroupScene): Promise<void> {
   await scene.handledOnce(ids)
 }
 
+export async function combinedAcks(scene: GroupScene): Promise<void> {
+  const ids = await scene.create(1, 41)
+  const line = await scene.line()
+  const worker = scene.start('work', { urls: [line.url], concurrency: ids.length })
+  await worker.holds(ids.length)
+  // The jobs then end within one round trip, however slow the worker is.
+  line.holdReplies()
+  for (const id of ids.slice(0, 30)) worker.finish(id)
+  await scene.until(({ lag }) => lag === 11 && line.ackCount() > 0)
+  assert.ok(line.ackCount() <= 15, `30 jobs took ${line.ackCount()} acks.`)
+  for (const id of ids.slice(30, 40)) worker.finish(id)
+  line.cut()
+  worker.stop()
+  worker.finishAll()
+  line.repair()
+  await worker.ends()
+  await scene.handledOnce(ids)
+}
+
 export async function keyOrder(scene: GroupScene): Promise<void> {
   await scene.create(1, 0, { order: 'key' })
   await scene.produce(['a', 'a', 'b', 'a'].map((key) => ({ key, text: key })))

@@ -34,6 +34,16 @@ interface WorkerOptions {
   readonly stopMs?: number
 }
 
+interface Line {
+  readonly url: string
+  /** How many ack frames the broker has confirmed. */
+  ackCount(): number
+  /** The worker gets nothing more on its present connection. */
+  holdReplies(): void
+  cut(): void
+  repair(): void
+}
+
 /** A topic with one group and its workers. */
 export class GroupScene {
   readonly mode: GroupMode
@@ -104,9 +114,11 @@ export class GroupScene {
     return worker
   }
 
-  /** A way to the last broker that a case can cut. */
-  async line(): Promise<{ readonly url: string; cut(): void; repair(): void }> {
+  /** A way to the last broker that a case can watch, hold up and cut. */
+  async line(): Promise<Line> {
     const sockets: Socket[] = []
+    const toWorkers: Socket[] = []
+    let replies = ''
     let isCut = false
     const { hostname: host, port } = new URL(this.urls.at(-1)!)
     const server = createServer({ noDelay: true }, (near) => {
@@ -117,12 +129,16 @@ export class GroupScene {
         .pipe(far)
         .on('error', () => near.destroy())
         .pipe(near)
+      far.on('data', (bytes: Buffer) => (replies += bytes.toString('latin1')))
       sockets.push(near, far)
+      toWorkers.push(near)
     })
     this.#servers.push(server)
     await once(server.listen(0, '127.0.0.1'), 'listening')
     return {
       url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      ackCount: () => replies.split('"type":"acked"').length - 1,
+      holdReplies: () => toWorkers.forEach((socket) => socket.cork()),
       cut() {
         isCut = true
         for (const socket of sockets) socket.destroy()

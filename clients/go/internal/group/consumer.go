@@ -52,11 +52,12 @@ type mode interface {
 	creditFor(idleCount int) int
 	// take returns the records for one handler: a full batch, or a smaller one whose first record arrived by that time.
 	take(due time.Time) []*Lease
-	// report sends the outcome that these leases have just got, now or after the reconnect.
+	// report sends the outcome that these leases have just got: now, with the next ack, or after the reconnect.
 	report(leases []*Lease)
 	// finish notes that the handler of these records from take has ended.
 	finish(leases []*Lease)
-	// releaseIdle gives back the records that no handler has got. It is called repeatedly while the consumer stops.
+	// releaseIdle gives back the records that no handler has got, and sends the outcomes that wait. It is called repeatedly
+	// while the consumer stops.
 	releaseIdle()
 	// isFlushed is false while an outcome cannot be sent yet.
 	isFlushed() bool

@@ -16,6 +16,10 @@ type delivery struct {
 	unsettled  []*Lease
 	lease      time.Duration
 	extendedAt time.Time
+	// done has the records that are done, and wait to share an ack.
+	done []*Lease
+	// isAcking means that an ack of such records has no reply yet.
+	isAcking bool
 }
 
 // A record that has waited this much longer than its batch should is waiting for a busy handler.
@@ -80,6 +84,7 @@ func (q *queue) resume() {
 
 // tick does not wait for earlier replies, which a busy process may not have read yet.
 func (q *queue) tick() {
+	q.ackAllDone()
 	// The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
 	if limit := q.link.timeLimit; q.link.isSubscribed && limit > 0 && len(q.ready) > 0 {
 		if time.Since(q.ready[0].receivedAt) >= min(q.wait, limit/10)+max(overdue, limit/10) {
@@ -115,7 +120,8 @@ func (q *queue) take(due time.Time) []*Lease {
 	return shift(&q.ready, q.limit)
 }
 
-// report sends one ack for each run of records from the same delivery.
+// report lets records that are done wait to share the next ack, while their delivery has an ack on its way and other records
+// in progress.
 func (q *queue) report(leases []*Lease) {
 	for len(leases) > 0 {
 		d, result, count := leases[0].delivery, leases[0].outcome, 1
@@ -124,19 +130,24 @@ func (q *queue) report(leases []*Lease) {
 		}
 		run := slices.Clone(leases[:count])
 		leases = leases[count:]
-		var ack request
-		for _, lease := range run {
-			q.detach(lease)
-			switch result.verdict {
-			case done:
-				ack.Done = append(ack.Done, lease.ID)
-			case released:
-				ack.Released, ack.DelayMs = append(ack.Released, lease.ID), result.delayMs
-			default:
+		switch result.verdict {
+		case done:
+			d.done = append(d.done, run...)
+		case released:
+			q.request(d, run, request{Released: idsOf(run), DelayMs: result.delayMs})
+		default:
+			var ack request
+			for _, lease := range run {
 				ack.Failed = append(ack.Failed, result.failure(lease, 0))
 			}
+			q.request(d, run, ack)
 		}
-		q.request(d, run, ack)
+		for _, lease := range run {
+			q.detach(lease)
+		}
+		if !d.isAcking {
+			q.ackDone(d)
+		}
 	}
 }
 
@@ -149,6 +160,7 @@ func (q *queue) finish(leases []*Lease) {
 }
 
 func (q *queue) releaseIdle() {
+	q.ackAllDone()
 	idle := shift(&q.ready, len(q.ready))
 	q.settle(givenBack, idle...)
 	q.finish(idle)
@@ -194,6 +206,7 @@ func (q *queue) add(frame *Frame) {
 
 // withdrawDone reports whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused.
 func (q *queue) withdrawDone(lease *Lease) bool {
+	q.ackAllDone()
 	for _, sent := range q.unconfirmed {
 		for index, each := range sent.leases {
 			if each.ID == lease.ID && each.Source == lease.Source && each.outcome.verdict == done {
@@ -210,6 +223,19 @@ func (q *queue) settle(result outcome, leases ...*Lease) {
 		lease.outcome = result
 	}
 	q.report(leases)
+}
+
+func (q *queue) ackDone(d *delivery) {
+	if leases := d.done; len(leases) > 0 {
+		d.done, d.isAcking = nil, true
+		q.request(d, leases, request{Done: idsOf(leases)})
+	}
+}
+
+func (q *queue) ackAllDone() {
+	for _, d := range q.deliveries {
+		q.ackDone(d)
+	}
 }
 
 func (q *queue) extend(d *delivery) {
@@ -231,6 +257,8 @@ func (q *queue) confirm(frame *Frame) {
 	}
 	sent := q.unconfirmed[index]
 	q.unconfirmed = slices.Delete(q.unconfirmed, index, index+1)
+	sent.delivery.isAcking = false
+	q.ackDone(sent.delivery)
 	sent.delivery.lease = cmp.Or(frame.Lease.duration(), sent.delivery.lease)
 	isLost := func(lease *Lease) bool { return slices.Contains(frame.LostIDs, lease.ID) }
 	if !sent.ack.Extend {
@@ -261,6 +289,9 @@ func (q *queue) detach(lease *Lease) {
 		if d.unsettled = slices.Delete(d.unsettled, index, index+1); len(d.unsettled) == 0 {
 			delete(q.deliveries, d.token)
 		}
+	}
+	if len(d.unsettled) == 0 {
+		q.ackDone(d)
 	}
 }
 

@@ -63,6 +63,7 @@ export class Consumer {
   #closeByMs = Infinity
   #failure: { readonly error: unknown } | undefined
   #isAdvancing = false
+  #willAdvance = false
   #hasWarnedOfOutage = false
   #hasWarnedOfAcks = false
 
@@ -102,7 +103,8 @@ export class Consumer {
 
   finish(job: Job): void {
     if (this.#running.delete(job.leases[0] as Lease)) this.#mode?.finish(job.leases)
-    this.advance()
+    // Jobs that end together then share one credit frame, and the next records come in one delivery.
+    this.#advanceSoon()
   }
 
   /** Starts no more jobs. The running ones keep their leases. `ended` then has the failure, if one is given. */
@@ -177,7 +179,16 @@ export class Consumer {
     // Browsers slow down the timers of hidden pages, but not their sockets.
     if (frame.type === 'heartbeat') this.#checkDeadlines(this.#listenedAtMs)
     // A handler that blocks must not run before the other frames of this read, whose leases need extensions too.
-    queueMicrotask(this.advance)
+    this.#advanceSoon()
+  }
+
+  #advanceSoon(): void {
+    if (this.#willAdvance) return
+    this.#willAdvance = true
+    queueMicrotask(() => {
+      this.#willAdvance = false
+      this.advance()
+    })
   }
 
   #onTimer(): void {

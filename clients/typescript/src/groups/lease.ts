@@ -55,6 +55,10 @@ export interface Delivery {
   readonly unsettled: Set<Lease>
   leaseMs: number
   extendedAtMs: number
+  /** The records that are done, and wait to share an ack. */
+  readonly done: Lease[]
+  /** An ack of such records has no reply yet. */
+  isAcking: boolean
 }
 
 /** Receives leases that have just got the same outcome. */

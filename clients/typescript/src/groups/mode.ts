@@ -13,11 +13,11 @@ export interface Mode {
   creditFor(idleCount: number): number
   /** The records for one handler: a full batch, or a smaller one whose first record arrived by `dueMs`. */
   take(dueMs: number): readonly Lease[] | undefined
-  /** Sends the outcome that these leases have just got, now or after the reconnect. */
+  /** Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect. */
   report(leases: readonly Lease[], nowMs: number): void
   /** The handler of these records from `take` has ended. */
   finish(leases: readonly Lease[]): void
-  /** Gives back the records that no handler has got. Called repeatedly while the consumer stops. */
+  /** Gives back the records that no handler has got, and sends the outcomes that wait. Called repeatedly while the consumer stops. */
   releaseIdle(nowMs: number): void
   /** False while an outcome cannot be sent yet. */
   readonly isFlushed: boolean

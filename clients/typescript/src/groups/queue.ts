@@ -49,7 +49,7 @@ export class QueueMode implements Mode {
 
   onFrame(frame: ServerFrame, nowMs: number): void {
     if (frame.type === 'records') this.#receive(frame, nowMs)
-    else if (frame.type === 'acked') this.#confirm(frame)
+    else if (frame.type === 'acked') this.#confirm(frame, nowMs)
     else if (frame.type === 'subscribed') {
       for (const [id, { ack }] of this.#unconfirmed) {
         if (ack.extend === true) this.#unconfirmed.delete(id)
@@ -70,6 +70,7 @@ export class QueueMode implements Mode {
   /** Does not wait for earlier replies, which a busy process may not have read yet. */
   tick(nowMs: number): void {
     if (!this.#link.isSubscribed) return
+    this.#ackAllDone(nowMs)
     // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
     const { timeoutMs } = this.#link
     const patienceMs = Math.min(this.#waitMs, timeoutMs / 10) + Math.max(OVERDUE_MS, timeoutMs / 10)
@@ -94,15 +95,17 @@ export class QueueMode implements Mode {
       : undefined
   }
 
+  /** While a delivery has an ack on its way and other records in progress, those that are done wait to share the next ack. */
   report(leases: readonly Lease[], nowMs: number): void {
-    // One ack for each run of records from the same delivery.
     for (let from = 0, to = 1; from < leases.length; to++) {
       const first = leases[from] as Lease
       const delivery = first.delivery as Delivery
       if (leases[to]?.delivery === delivery) continue
       const run = leases.slice(from, to)
-      for (const lease of run) this.#detach(lease)
-      this.#request(delivery, run, ackOf(delivery.token, run, first.outcome as Outcome), nowMs)
+      if (first.outcome === DONE) delivery.done.push(...run)
+      else this.#request(delivery, run, ackOf(delivery.token, run, first.outcome as Outcome), nowMs)
+      for (const lease of run) this.#detach(lease, nowMs)
+      if (!delivery.isAcking) this.#ackDone(delivery, nowMs)
       from = to
     }
   }
@@ -112,6 +115,7 @@ export class QueueMode implements Mode {
   }
 
   releaseIdle(nowMs: number): void {
+    this.#ackAllDone(nowMs)
     const idle = this.#ready.splice(0)
     this.#settle(idle, GIVEN_BACK, nowMs)
     this.finish(idle)
@@ -124,17 +128,19 @@ export class QueueMode implements Mode {
       unsettled: new Set(),
       leaseMs,
       extendedAtMs: nowMs,
+      done: [],
+      isAcking: false,
     }
     for (const lease of Lease.allOf(frame, nowMs)) {
       const earlier = this.#held.get(lease.id)
       // A lease that expired while this process was blocked can come back to it. The work must not run twice.
       if (earlier?.source === lease.source && earlier.outcome === undefined && !earlier.isAborted) {
-        this.#detach(earlier)
+        this.#detach(earlier, nowMs)
         this.#attach(earlier, delivery)
         continue
       }
       this.#attach(lease, delivery)
-      if (lease.attempt > 1 && this.#withdrawDone(lease)) this.#settle([lease], DONE, nowMs)
+      if (lease.attempt > 1 && this.#withdrawDone(lease, nowMs)) this.#settle([lease], DONE, nowMs)
       else if (earlier !== undefined && earlier.outcome === undefined)
         this.#settle([lease], { type: 'released', delayMs: undefined }, nowMs)
       else {
@@ -145,7 +151,8 @@ export class QueueMode implements Mode {
   }
 
   /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
-  #withdrawDone({ id, source }: Lease): boolean {
+  #withdrawDone({ id, source }: Lease, nowMs: number): boolean {
+    this.#ackAllDone(nowMs)
     for (const request of this.#unconfirmed.values()) {
       const done = request.leases.find(
         (each) => each.id === id && each.source === source && each.outcome === DONE,
@@ -162,6 +169,17 @@ export class QueueMode implements Mode {
     this.report(leases, nowMs)
   }
 
+  #ackDone(delivery: Delivery, nowMs: number): void {
+    if (delivery.done.length === 0) return
+    const done = delivery.done.splice(0)
+    delivery.isAcking = true
+    this.#request(delivery, done, ackOf(delivery.token, done, DONE), nowMs)
+  }
+
+  #ackAllDone(nowMs: number): void {
+    for (const delivery of this.#deliveries.values()) this.#ackDone(delivery, nowMs)
+  }
+
   #extend(delivery: Delivery, nowMs: number): void {
     delivery.extendedAtMs = nowMs
     this.#request(delivery, [], { delivery: delivery.token, extend: true }, nowMs)
@@ -176,11 +194,13 @@ export class QueueMode implements Mode {
     this.#link.send({ type: 'ack', id: String(id), sid: SID, ...ack })
   }
 
-  #confirm({ id, lost, leaseMs }: Extract<ServerFrame, { type: 'acked' }>): void {
+  #confirm({ id, lost, leaseMs }: Extract<ServerFrame, { type: 'acked' }>, nowMs: number): void {
     const request = this.#unconfirmed.get(Number(id))
     if (request === undefined) return
     this.#unconfirmed.delete(Number(id))
     const { delivery, leases, ack } = request
+    delivery.isAcking = false
+    this.#ackDone(delivery, nowMs)
     if (leaseMs !== undefined) delivery.leaseMs = leaseMs
     if (lost.length === 0) return
     const ids = new Set(lost)
@@ -190,7 +210,7 @@ export class QueueMode implements Mode {
       return
     }
     const gone = [...delivery.unsettled].filter((lease) => ids.has(lease.id))
-    for (const lease of gone) this.#detach(lease)
+    for (const lease of gone) this.#detach(lease, nowMs)
     this.#warnings.lose(gone, GONE)
     this.finish(this.#ready.filter(({ isAborted }) => isAborted))
     this.#ready = this.#ready.filter(({ isAborted }) => !isAborted)
@@ -203,9 +223,11 @@ export class QueueMode implements Mode {
   }
 
   /** The lease is no longer extended. */
-  #detach(lease: Lease): void {
-    const { token, unsettled } = lease.delivery as Delivery
+  #detach(lease: Lease, nowMs: number): void {
+    const delivery = lease.delivery as Delivery
+    const { token, unsettled } = delivery
     if (unsettled.delete(lease) && unsettled.size === 0) this.#deliveries.delete(token)
+    if (unsettled.size === 0) this.#ackDone(delivery, nowMs)
   }
 
   #isInDoubt(): boolean {

@@ -79,10 +79,10 @@ class Mode(Protocol):
         """The records for one handler: a full batch, a smaller one whose first record arrived by `due`, or none."""
 
     def report(self, leases: Sequence[Lease], now: float) -> None:
-        """Sends the outcome that these leases have just got, now or after the reconnect."""
+        """Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect."""
 
     def finish(self, leases: Sequence[Lease]) -> None:
         """The handler of these records from `take` has ended."""
 
     def release_idle(self, now: float) -> None:
-        """Gives back the records that no handler has got. Called repeatedly while the consumer stops."""
+        """Gives back the records that no handler has got, and sends the outcomes that wait. Called repeatedly while the consumer stops."""

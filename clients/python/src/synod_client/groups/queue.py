@@ -24,6 +24,10 @@ class _Delivery:
     extended_at: float
     unsettled: dict[Lease, None] = field(default_factory=dict)
     """In the order of their arrival."""
+    done: list[Lease] = field(default_factory=list)
+    """The records that are done, and wait to share an ack."""
+    is_acking: bool = False
+    """An ack of such records has no reply yet."""
 
 
 @dataclass(slots=True)
@@ -64,7 +68,7 @@ class QueueMode:
             case RecordsFrame():
                 self._receive(frame, now)
             case OtherFrame("acked", members):
-                self._confirm(members)
+                self._confirm(members, now)
             case OtherFrame("subscribed"):
                 self._unconfirmed = {
                     key: each for key, each in self._unconfirmed.items() if "extend" not in each.ack
@@ -84,6 +88,7 @@ class QueueMode:
 
     def tick(self, now: float) -> None:
         """Does not wait for earlier replies, which a busy process may not have read yet."""
+        self._ack_all_done(now)
         # The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
         time_limit = self._link.time_limit
         patience = min(self._wait, time_limit / 10) + max(_OVERDUE, time_limit / 10)
@@ -110,13 +115,20 @@ class QueueMode:
         return leases
 
     def report(self, leases: Sequence[Lease], now: float) -> None:
+        """While a delivery has an ack on its way and other records in progress, those that are done wait to share the next ack."""
         for token, group in itertools.groupby(leases, lambda lease: lease.delivery):
             run = list(group)
             outcome = run[0].outcome
             assert outcome is not None
+            delivery = self._deliveries.get(token)
+            if outcome is DONE and delivery is not None:
+                delivery.done += run
+            else:
+                self._request(token, _ack_of(run, outcome), now, list(run) if outcome is DONE else [])
             for lease in run:
-                self._detach(lease)
-            self._request(token, _ack_of(run, outcome), now, run if outcome is DONE else [])
+                self._detach(lease, now)
+            if delivery is not None and not delivery.is_acking:
+                self._ack_done(token, delivery, now)
 
     def finish(self, leases: Sequence[Lease]) -> None:
         for lease in leases:
@@ -124,6 +136,7 @@ class QueueMode:
                 del self._held[lease.id]
 
     def release_idle(self, now: float) -> None:
+        self._ack_all_done(now)
         idle, self._ready = self._ready, []
         self._settle(idle, GIVEN_BACK, now)
         self.finish(idle)
@@ -135,9 +148,9 @@ class QueueMode:
                 earlier = None
             if earlier is not None and earlier.source == lease.source and not earlier.is_aborted:
                 # A lease that expired while this process was blocked can come back to it. The work must not run twice.
-                self._detach(earlier)
+                self._detach(earlier, now)
                 self._attach(earlier, frame, now)
-            elif lease.attempt > 1 and self._withdraw_done(lease):
+            elif lease.attempt > 1 and self._withdraw_done(lease, now):
                 self._settle([lease], DONE, now)
             elif earlier is not None:
                 self._settle([lease], released(), now)
@@ -146,8 +159,9 @@ class QueueMode:
                 self._held[lease.id] = lease
                 self._ready.append(lease)
 
-    def _withdraw_done(self, lease: Lease) -> bool:
+    def _withdraw_done(self, lease: Lease, now: float) -> bool:
         """Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused."""
+        self._ack_all_done(now)
         for request in self._unconfirmed.values():
             for done in request.done:
                 if (done.id, done.source) == (lease.id, lease.source):
@@ -160,6 +174,15 @@ class QueueMode:
             lease.settle(outcome)
         self.report(leases, now)
 
+    def _ack_done(self, token: str, delivery: _Delivery, now: float) -> None:
+        if done := delivery.done:
+            delivery.done, delivery.is_acking = [], True
+            self._request(token, _ack_of(done, DONE), now, done)
+
+    def _ack_all_done(self, now: float) -> None:
+        for token, delivery in self._deliveries.items():
+            self._ack_done(token, delivery, now)
+
     def _extend(self, token: str, now: float) -> None:
         self._deliveries[token].extended_at = now
         self._request(token, {"extend": True}, now, [])
@@ -170,19 +193,24 @@ class QueueMode:
         self._unconfirmed[self._last_id] = _Request(ack, now, done)
         self._link.send(ack)
 
-    def _confirm(self, acked: Mapping[str, Any]) -> None:
+    def _confirm(self, acked: Mapping[str, Any], now: float) -> None:
         if (request := self._unconfirmed.pop(int(acked["id"]), None)) is None:
             return
         lost = set(acked["lost"])
         if late := [lease.id for lease in request.done if lease.id in lost]:
             self._warnings.late(late, _GONE)
-        if "extend" not in request.ack or (delivery := self._deliveries.get(request.ack["delivery"])) is None:
+        token = request.ack["delivery"]
+        if (delivery := self._deliveries.get(token)) is None:
+            return
+        delivery.is_acking = False
+        self._ack_done(token, delivery, now)
+        if "extend" not in request.ack:
             return
         if "leaseMs" in acked:
             delivery.lease = acked["leaseMs"] / 1_000
         if gone := [lease for lease in delivery.unsettled if lease.id in lost]:
             for lease in gone:
-                self._detach(lease)
+                self._detach(lease, now)
             self._warnings.lose(gone, _GONE)
             self.finish([lease for lease in self._ready if lease.is_aborted])
             self._ready = [lease for lease in self._ready if not lease.is_aborted]
@@ -194,12 +222,13 @@ class QueueMode:
         )
         delivery.unsettled[lease] = None
 
-    def _detach(self, lease: Lease) -> None:
+    def _detach(self, lease: Lease, now: float) -> None:
         """The lease is no longer extended."""
         if (delivery := self._deliveries.get(lease.delivery)) is not None:
             delivery.unsettled.pop(lease, None)
             if not delivery.unsettled:
                 del self._deliveries[lease.delivery]
+                self._ack_done(lease.delivery, delivery, now)
 
     def _is_in_doubt(self) -> bool:
         return next(iter(self._unconfirmed), math.inf) <= self._awaited_id

@@ -21,13 +21,13 @@ interface ConsumerMode {
   /** The records for one handler: a full batch, a smaller one that has waited long enough, or none. */
   List<Lease> take(long nowMs);
 
-  /** Sends the outcome that these leases have just got, now or after the reconnect. */
+  /** Sends the outcome that these leases have just got: now, with the next ack, or after the reconnect. */
   void report(List<Lease> leases, long nowMs);
 
   /** The handler of these records from {@code take} has ended. */
   void finish(List<Lease> leases);
 
-  /** Gives back the records that no handler has got. Called repeatedly while the consumer stops. */
+  /** Gives back the records that no handler has got, and sends the outcomes that wait. Called repeatedly while the consumer stops. */
   default void releaseIdle(long nowMs) {}
 
   /** False while a subscribed consumer cannot send an outcome yet. */

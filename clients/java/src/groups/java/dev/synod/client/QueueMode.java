@@ -47,6 +47,12 @@ final class QueueMode implements ConsumerMode {
     private long leaseMs;
     private long extendedAtMs;
 
+    /** The records that are done, and wait to share an ack. */
+    private final List<Lease> done = new ArrayList<>();
+
+    /** An ack of such records has no reply yet. */
+    private boolean isAcking;
+
     private Delivery(String token, long leaseMs, long nowMs) {
       this.token = token;
       this.leaseMs = leaseMs;
@@ -71,7 +77,7 @@ final class QueueMode implements ConsumerMode {
   public void onFrame(Frame frame, long nowMs) {
     switch (frame.type()) {
       case "records" -> receive(frame, nowMs);
-      case "acked" -> confirm(frame.header());
+      case "acked" -> confirm(frame.header(), nowMs);
       case "subscribed" -> {
         unconfirmed.values().removeIf(Request::isExtension);
         unconfirmed.values().forEach(request -> link.send(request.ack));
@@ -94,6 +100,7 @@ final class QueueMode implements ConsumerMode {
     if (!link.isSubscribed()) {
       return;
     }
+    ackAllDone(nowMs);
     // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
     boolean hasTimeLimit = link.timeoutMs() != Long.MAX_VALUE;
     if (hasTimeLimit && !ready.isEmpty() && overdueMs(nowMs) >= Math.max(OVERDUE_MS, link.timeoutMs() / 10)) {
@@ -129,14 +136,14 @@ final class QueueMode implements ConsumerMode {
     return leases;
   }
 
+  /** While a delivery has an ack on its way and other records in progress, those that are done wait to share the next ack. */
   @Override
   public void report(List<Lease> leases, long nowMs) {
     Map<Delivery, List<Lease>> shares = new LinkedHashMap<>();
     for (Lease lease : leases) {
-      detach(lease);
       shares.computeIfAbsent(lease.delivery, delivery -> new ArrayList<>()).add(lease);
     }
-    shares.forEach((delivery, share) -> acknowledge(delivery, share, nowMs));
+    shares.forEach((delivery, share) -> report(delivery, share, nowMs));
   }
 
   @Override
@@ -146,6 +153,7 @@ final class QueueMode implements ConsumerMode {
 
   @Override
   public void releaseIdle(long nowMs) {
+    ackAllDone(nowMs);
     List<Lease> idle = List.copyOf(ready);
     ready.clear();
     settle(idle, Outcome.GIVEN_BACK, nowMs);
@@ -165,12 +173,12 @@ final class QueueMode implements ConsumerMode {
       boolean isOpen = earlier != null && earlier.outcome == null;
       // A lease that expired while this process was blocked can come back to it. The work must not run twice.
       if (isOpen && !earlier.isAborted() && earlier.source.equals(lease.source)) {
-        detach(earlier);
+        detach(earlier, nowMs);
         attach(earlier, delivery);
         continue;
       }
       attach(lease, delivery);
-      if (lease.attempt > 1 && withdrawDone(lease)) {
+      if (lease.attempt > 1 && withdrawDone(lease, nowMs)) {
         settle(List.of(lease), Outcome.DONE, nowMs);
       } else if (isOpen) {
         settle(List.of(lease), Outcome.released(null), nowMs);
@@ -182,7 +190,8 @@ final class QueueMode implements ConsumerMode {
   }
 
   /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
-  private boolean withdrawDone(Lease again) {
+  private boolean withdrawDone(Lease again, long nowMs) {
+    ackAllDone(nowMs);
     for (Request request : unconfirmed.values()) {
       if (request.done.removeIf(lease -> lease.id.equals(again.id) && lease.source.equals(again.source))) {
         return true;
@@ -194,6 +203,30 @@ final class QueueMode implements ConsumerMode {
   private void settle(List<Lease> leases, Outcome outcome, long nowMs) {
     leases.forEach(lease -> lease.settle(outcome));
     report(leases, nowMs);
+  }
+
+  private void report(Delivery delivery, List<Lease> leases, long nowMs) {
+    if (leases.get(0).outcome == Outcome.DONE) {
+      delivery.done.addAll(leases);
+    } else {
+      acknowledge(delivery, leases, nowMs);
+    }
+    leases.forEach(lease -> detach(lease, nowMs));
+    if (!delivery.isAcking) {
+      ackDone(delivery, nowMs);
+    }
+  }
+
+  private void ackDone(Delivery delivery, long nowMs) {
+    if (!delivery.done.isEmpty()) {
+      delivery.isAcking = true;
+      acknowledge(delivery, new ArrayList<>(delivery.done), nowMs);
+      delivery.done.clear();
+    }
+  }
+
+  private void ackAllDone(long nowMs) {
+    deliveries.values().forEach(delivery -> ackDone(delivery, nowMs));
   }
 
   private void acknowledge(Delivery delivery, List<Lease> leases, long nowMs) {
@@ -220,11 +253,13 @@ final class QueueMode implements ConsumerMode {
     link.send(ack);
   }
 
-  private void confirm(JsonObject acked) {
+  private void confirm(JsonObject acked, long nowMs) {
     Request request = unconfirmed.remove(acked.get("id").getAsLong());
     if (request == null) {
       return;
     }
+    request.delivery.isAcking = false;
+    ackDone(request.delivery, nowMs);
     if (acked.has("leaseMs")) {
       request.delivery.leaseMs = acked.get("leaseMs").getAsLong();
     }
@@ -241,7 +276,7 @@ final class QueueMode implements ConsumerMode {
       return;
     }
     List<Lease> gone = request.delivery.unsettled.stream().filter(lease -> lost.contains(lease.id)).toList();
-    gone.forEach(this::detach);
+    gone.forEach(lease -> detach(lease, nowMs));
     warnings.lose(gone, GONE);
     finish(ready.stream().filter(Lease::isAborted).toList());
     ready.removeIf(Lease::isAborted);
@@ -254,9 +289,12 @@ final class QueueMode implements ConsumerMode {
   }
 
   /** The lease is no longer extended. */
-  private void detach(Lease lease) {
+  private void detach(Lease lease, long nowMs) {
     if (lease.delivery.unsettled.remove(lease) && lease.delivery.unsettled.isEmpty()) {
       deliveries.remove(lease.delivery.token);
+    }
+    if (lease.delivery.unsettled.isEmpty()) {
+      ackDone(lease.delivery, nowMs);
     }
   }
 
