@@ -65,6 +65,10 @@ const brokerBuild = build({
 })
 
 const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console.json`)])
+// One character beyond ASCII, even in a comment, would make V8 keep the whole file with two bytes per character.
+const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+for (const file of Object.keys(metafile.outputs))
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/[\u0080-\uffff]/g, escaped))
 // The packages list the licences of these files.
 writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
 

@@ -61,11 +61,13 @@ export class BatchSource {
   constructor({ store, bytesMax, nowMs, pace }: SourceOptions) {
     const tails = new TailCache(bytesMax * TAIL_PART)
     const pages = new PageCache(bytesMax * (1 - TAIL_PART), nowMs)
-    this.#shared = { store, pace, tails, pages, loads: this.loads, replicas: new Map() }
+    const unread = new TailCache(0)
+    this.#shared = { store, pace, tails, unread, pages, loads: this.loads, replicas: new Map() }
   }
 
   get bytes(): number {
-    return this.#shared.tails.bytes + this.#shared.pages.bytes
+    const { tails, unread, pages } = this.#shared
+    return tails.bytes + unread.bytes + pages.bytes
   }
 
   open(owner: BatchOwner): ReplicaBatches {
@@ -102,6 +104,8 @@ export class BatchSource {
 
 interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
   readonly tails: TailCache
+  /** The tails of replicas that nobody has read. They keep a batch only until the index has it. */
+  readonly unread: TailCache
   readonly pages: PageCache
   readonly loads: WorkQueue
   readonly replicas: Map<GroupId, ReplicaBatches>
@@ -114,28 +118,44 @@ export class ReplicaBatches {
   /** It never serves pages from other brokers, because an unsafe recovery may have reused their offsets. */
   readonly #pageOwner = Symbol()
   #tail: Tail
+  /** The cache that holds `#tail`. */
+  #cache: TailCache
 
   constructor(owner: BatchOwner, shared: SharedParts) {
     this.#owner = owner
     this.#shared = shared
     this.#tail = this.#newTail()
+    this.#cache = shared.unread
     shared.replicas.set(owner.group, this)
   }
 
   /** Call this for each entry that added records, in the order of the log. */
   add(entry: Entry, baseOffset: number): void {
     const { tails } = this.#shared
-    tails.add(this.#tail, batchOf(entry, tails.bodyOf(entry.body), baseOffset))
+    const body = this.#cache === tails ? tails.bodyOf(entry.body) : entry.body
+    this.#cache.add(this.#tail, batchOf(entry, body, baseOffset))
+  }
+
+  /** From now on, the tail keeps new batches for readers. Most followers never have one. */
+  expectReads(): void {
+    const { tails, unread } = this.#shared
+    if (this.#cache === tails) return
+    const held = this.#tail.from(this.#tail.oldest?.baseOffset ?? 0, Infinity, Infinity) ?? []
+    unread.clear(this.#tail)
+    this.#tail = this.#newTail()
+    this.#cache = tails
+    for (const batch of held) tails.add(this.#tail, batch)
   }
 
   /** Frees the batches that were kept beyond the budget until the index had them. */
   turnEnded(): void {
     this.#shared.tails.evict()
+    this.#shared.unread.evict()
   }
 
   /** Call this when the replica is reset to a checkpoint. */
   clear(): void {
-    this.#shared.tails.clear(this.#tail)
+    this.#cache.clear(this.#tail)
     this.#shared.pages.clear(this.#pageOwner)
     this.#tail = this.#newTail()
   }

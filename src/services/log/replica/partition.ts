@@ -174,6 +174,7 @@ export class Partition implements HostedGroup {
   async read(bounds: ReadBounds): Promise<ReadResult> {
     const from = bounds.fromOffset
     this.#checkNotTrimmed(from)
+    this.#batches.expectReads()
     if (from >= this.highWatermark && bounds.waitMs > 0)
       await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
