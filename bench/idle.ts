@@ -5,15 +5,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { call } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
+import { createIdleTopics, untilAllAreLed } from './support/idle-topics.ts'
 import { benchOptions } from './support/options.ts'
-import { framesSent, ledBy } from './support/metrics.ts'
+import { framesSent } from './support/metrics.ts'
 
 /**
  * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers. It
  * also measures the statistics of all topics.
  * `npm run bench -- idle [--topics 1000 --brokers 3]`
  */
-const CREATING_AT_ONCE = 16
 const QUIET_MS = 15_000
 const ROUNDS = 4
 const ROUND_MS = 5_000
@@ -25,7 +25,7 @@ async function main(): Promise<void> {
   try {
     const emptyMiB = residentMiB(pidsOf(cluster))
     const startMs = performance.now()
-    await createTopics(cluster, topics)
+    await createIdleTopics(cluster, topics)
     const createdMs = performance.now() - startMs
     await untilAllAreLed(cluster, topics)
     console.log(
@@ -43,22 +43,6 @@ async function main(): Promise<void> {
     await cluster.stop()
     await rm(folder, { recursive: true, force: true })
   }
-}
-
-async function createTopics(cluster: DevCluster, topics: number): Promise<void> {
-  let next = 0
-  const worker = async (index: number) => {
-    const { url } = cluster.brokers()[index % cluster.brokers().length]!
-    while (next < topics) {
-      const answer = await call(url, `/v1/topics/idle-${next++}`, { method: 'PUT' })
-      if (answer.status !== 201) throw new Error(JSON.stringify(answer.body))
-    }
-  }
-  await Promise.all(Array.from({ length: CREATING_AT_ONCE }, (_, index) => worker(index)))
-}
-
-async function untilAllAreLed(cluster: DevCluster, topics: number): Promise<void> {
-  while ((await ledBy(cluster.brokers())) < topics) await sleep(50)
 }
 
 /** Makes the calls of a console that shows the topic list. */

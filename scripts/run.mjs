@@ -67,6 +67,10 @@ const PROGRAMS = {
       'a disk is lost under load, and its broker votes again with an empty one',
     ],
     resize: ['bench/resize', 'three brokers grow to five and shrink again under load'],
+    restart: [
+      'bench/restart',
+      'the restart of three brokers with 10,000 topics, also --against another checkout',
+    ],
     retained: ['bench/retained', 'whether retained data slows down new writes'],
     retention: ['bench/retention', 'whether retention bounds the use of the disk under full load'],
     revocation: ['bench/revocation', 'a key is revoked under load: the last record that it wrote or read'],

@@ -4,7 +4,7 @@ import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/co
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { configFields, type ConfigField } from '../../broker/config/schema.ts'
 import { listenerUrl } from '../client/probe.ts'
-import { paceGarbageCollection } from '../process/broker-process.ts'
+import { paceGarbageCollection } from '../process/garbage-collection.ts'
 import { asCommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { STOP_SIGNALS } from '../process/signals.ts'
@@ -135,11 +135,11 @@ async function run(
   output: Output,
   machine?: SupervisorLink,
 ): Promise<void> {
-  paceGarbageCollection(config.memory.budgetBytes)
   // LevelDB has no setting for the mode of its files.
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../broker/broker.ts')
+  paceGarbageCollection(config.memory.budgetBytes)
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }

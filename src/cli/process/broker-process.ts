@@ -1,12 +1,10 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { memoryLimitBytes } from '../../broker/config/memory.ts'
+import { holdYoungGeneration } from './garbage-collection.ts'
 
 /** Options of Node that a broker runs with. Node and the C library read them only when the process starts. */
 const FLAGS = [
   // Stops prototype pollution through `__proto__`.
   '--disable-proto=delete',
-  // By default, V8's young generation grows to 32 MiB or more under load.
-  '--max-semi-space-size=4',
 ]
 const VARIABLES = {
   // Syncs of the journal must not wait behind reads.
@@ -26,36 +24,14 @@ export function brokerProcess(
   env: Environment,
   limitBytes = memoryLimitBytes(),
 ): { readonly execArgv: readonly string[]; readonly env: Environment } {
-  const given = [...execArgv, env['NODE_OPTIONS'] ?? ''].join(' ').replaceAll('_', '-')
   const heapMib = Math.floor(limitBytes / 2 / 2 ** 20)
   const flags = heapMib < NODE_HEAP_MIB_MIN ? [...FLAGS, `--max-old-space-size=${heapMib}`] : FLAGS
-  const missing = flags.filter((flag) => !given.includes(flag.split('=')[0]!))
+  const missing = flags.filter((flag) => !isGiven(flag, execArgv, env))
   return { execArgv: [...missing, ...execArgv], env: { ...VARIABLES, ...env } }
 }
 
-/**
- * V8 runs a full garbage collection when the heap has grown by a percentage. Record buffers are outside the small heap but count
- * as growth. With the default, followers spent a third of their CPU time on these collections.
- */
-const GROWTH_PERCENT = { most: 200, least: 10 }
-const GROWTH_CHECK_MS = 100
-
-/** How far a heap may grow before its next full collection, so that garbage does not take it beyond half of the budget. */
-export function growthPercent(usedBytes: number, budgetBytes: number): number {
-  const tens = Math.floor(10 * (budgetBytes / 2 / usedBytes - 1))
-  return Math.max(GROWTH_PERCENT.least, Math.min(GROWTH_PERCENT.most, 10 * tens))
-}
-
-/** Collects garbage late while the broker has room, and early when its pools are full. */
-export function paceGarbageCollection(budgetBytes: number): void {
-  let current: number | undefined
-  const adjust = (): void => {
-    const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
-    const percent = growthPercent(heapBytes + bufferBytes, budgetBytes)
-    if (percent !== current) setFlagsFromString(`--heap-growing-percent=${(current = percent)}`)
-  }
-  adjust()
-  setInterval(adjust, GROWTH_CHECK_MS).unref()
+function isGiven(flag: string, execArgv: readonly string[], env: Environment): boolean {
+  return [...execArgv, env['NODE_OPTIONS'] ?? ''].join(' ').replaceAll('_', '-').includes(flag.split('=')[0]!)
 }
 
 /** `execve` exists since Node 22.15. */
@@ -65,7 +41,7 @@ type Replaceable = { execve?: (file: string, args: readonly string[], env: Envir
  * Starts this program again with a broker's options, unless it has them. The new program replaces this one and keeps its
  * pid, so service managers and signals still reach the broker. Where Node cannot do that, the broker runs as it is.
  */
-export function restartAsBrokerProcess(): void {
+function restartAsBrokerProcess(): void {
   const { execArgv, env } = brokerProcess(process.execArgv, process.env)
   const isComplete =
     execArgv.length === process.execArgv.length && Object.keys(VARIABLES).every((name) => name in process.env)
@@ -73,4 +49,18 @@ export function restartAsBrokerProcess(): void {
   if (isComplete || process.platform === 'win32' || process.channel !== undefined) return
   const args = [process.execPath, ...execArgv, ...process.argv.slice(1)]
   ;(process as Replaceable).execve?.(process.execPath, args, env)
+}
+
+/** Node keeps its own modules precompiled, but V8 rejects that code once a flag has changed. */
+const LARGE_MODULES = ['node:crypto', 'node:http', 'node:http2', 'node:https', 'node:zlib']
+
+/** Gives this process a broker's options. Call it first, because it may start the program again. */
+export async function becomeBrokerProcess(): Promise<void> {
+  restartAsBrokerProcess()
+  if (!isGiven('--disable-proto', process.execArgv, process.env))
+    Reflect.deleteProperty(Object.prototype, '__proto__')
+  await Promise.all(LARGE_MODULES.map((name) => import(name)))
+  // This loads Node's module for `fetch`.
+  void Response
+  holdYoungGeneration()
 }

@@ -119,7 +119,10 @@ export class ControllerCalls {
 }
 
 /** The error for whatever goes wrong after a change. Any other code would tell the client that nothing has changed. */
-export function committedBut(problem: string, options: ConstructorParameters<typeof SynodError>[2]): SynodError {
+export function committedBut(
+  problem: string,
+  options: ConstructorParameters<typeof SynodError>[2],
+): SynodError {
   return new SynodError('outcome-unknown', `The change is committed, but ${problem}.`, options)
 }
 

@@ -155,6 +155,8 @@ export class TopicDirectory {
   #mustFind(name: string, id: TopicId | undefined): Topic {
     const topic = this.#group.metadata.topic(name)
     if (topic !== undefined && topic.id === id) return topic
-    throw committedBut(`topic '${name}' has been deleted since`, { hint: 'Create it again if it is still needed.' })
+    throw committedBut(`topic '${name}' has been deleted since`, {
+      hint: 'Create it again if it is still needed.',
+    })
   }
 }

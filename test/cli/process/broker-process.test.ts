@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerProcess, growthPercent } from '../../../src/cli/process/broker-process.ts'
+import { brokerProcess } from '../../../src/cli/process/broker-process.ts'
 
 test('a second pass adds nothing, so a broker restarts itself only once', () => {
   const first = brokerProcess(['--cpu-prof'], { HOME: '/home/ada' }, Infinity)
-  assert.deepEqual(first.execArgv, ['--disable-proto=delete', '--max-semi-space-size=4', '--cpu-prof'])
+  assert.deepEqual(first.execArgv, ['--disable-proto=delete', '--cpu-prof'])
   assert.deepEqual(first.env, { HOME: '/home/ada', UV_THREADPOOL_SIZE: '8', MALLOC_ARENA_MAX: '2' })
   assert.deepEqual(brokerProcess(first.execArgv, first.env, Infinity), first)
 })
 
 test("the user's own values take precedence", () => {
-  const env = { NODE_OPTIONS: '--max_semi_space_size=64', MALLOC_ARENA_MAX: '8' }
-  assert.deepEqual(brokerProcess(['--disable-proto=throw'], env, Infinity), {
+  const env = { NODE_OPTIONS: '--max_old_space_size=64', MALLOC_ARENA_MAX: '8' }
+  assert.deepEqual(brokerProcess(['--disable-proto=throw'], env, 200 * 2 ** 20), {
     execArgv: ['--disable-proto=throw'],
     env: { ...env, UV_THREADPOOL_SIZE: '8' },
   })
@@ -22,11 +22,4 @@ test('in a small container, the heap gets half of the limit', () => {
   assert.ok(small.execArgv.includes('--max-old-space-size=100'))
   assert.deepEqual(brokerProcess(small.execArgv, small.env, 200 * 2 ** 20), small)
   assert.deepEqual(brokerProcess([], {}, 512 * 2 ** 20), brokerProcess([], {}, Infinity))
-})
-
-test('garbage is collected sooner as the heap nears half of the budget', () => {
-  assert.deepEqual(
-    [50, 250, 400, 900].map((used) => growthPercent(used, 1_000)),
-    [200, 100, 20, 10],
-  )
 })

@@ -7,6 +7,7 @@ import {
   type LoadPace,
   type ReadLimits,
 } from '../../../src/services/log/batches/batch-source.ts'
+import { BATCH_OVERHEAD_BYTES } from '../../../src/services/log/batches/offsets.ts'
 import { PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
 import { committedBatch } from '../../../src/services/log/records/record-batch.ts'
 import { batch, dataAt } from '../../replication/entries.ts'
@@ -22,13 +23,14 @@ const BATCH_BYTES = entryFor(0).body.length
 /** Two partitions with endless logs on disk. `loads` records the disk reads; a read-ahead returns ten batches. */
 function open(bytesMax: number, pace?: LoadPace) {
   const clock = { nowMs: 1_000 }
+  const index = { offset: Infinity }
   const loads: ('piece' | 'ahead')[] = []
   const source = new BatchSource({
     bytesMax,
     pace,
     nowMs: () => clock.nowMs,
     store: {
-      indexedOffset: () => Infinity,
+      indexedOffset: () => index.offset,
       readLocations: async (_group, offset, countMax) =>
         range(offset, Math.min(countMax, 10)).map((baseOffset) => ({
           slot: slot(baseOffset + 1),
@@ -49,7 +51,7 @@ function open(bytesMax: number, pace?: LoadPace) {
       (await batches.from(offset, limits)).map(({ baseOffset }) => baseOffset)
     return { owner, batches, read }
   }
-  return { clock, source, loads, a: partition(1), b: partition(2) }
+  return { clock, index, source, loads, a: partition(1), b: partition(2) }
 }
 
 test('a sequential reader triggers a read-ahead and is then served from memory', async () => {
@@ -94,6 +96,7 @@ test('the number of pages is bounded, and one that was read ahead outlasts the o
 
 test('readers of older records stay within the budget, and never evict the newest batches', async () => {
   const { source, loads, a } = open(40_000)
+  a.batches.expectReads()
   for (const offset of range(1_000, 10)) a.batches.add(entryFor(offset), offset)
   for (let offset = 0; offset < 400; offset += 2) {
     await a.read(offset)
@@ -103,6 +106,23 @@ test('readers of older records stay within the budget, and never evict the newes
   loads.length = 0
   assert.deepEqual(await a.read(1_000, { ...PIECE, recordsMax: 10 }), range(1_000, 10))
   assert.deepEqual(loads, [])
+  a.batches.close()
+  assert.equal(source.bytes, 0)
+})
+
+test('a replica that nobody reads keeps only the batches that the index lacks, also for its first reader', async () => {
+  const { index, source, loads, a } = open(4 * MIB)
+  index.offset = 0
+  for (const offset of range(0, 6)) a.batches.add(entryFor(offset), offset)
+  index.offset = 4
+  a.batches.turnEnded()
+  assert.equal(source.bytes, 2 * (BATCH_BYTES + BATCH_OVERHEAD_BYTES))
+  a.batches.expectReads()
+  a.batches.add(entryFor(6), 6)
+  index.offset = 7
+  a.batches.turnEnded()
+  assert.deepEqual([await a.read(4, { ...PIECE, recordsMax: 10 }), loads], [[4, 5, 6], []])
+  assert.deepEqual([await a.read(2), loads], [[2, 3], ['piece']])
   a.batches.close()
   assert.equal(source.bytes, 0)
 })
@@ -123,6 +143,7 @@ test('readers of single records share one page from another broker, which the lo
 
 test('a reader of single records uses the newest batches, unless they are trimmed', async () => {
   const { source, a } = open(4 * MIB)
+  a.batches.expectReads()
   a.batches.add(entryFor(0), 0)
   const at = () => source.batchAt(a.owner.group, 0, () => Promise.reject(new Error('trimmed')))
   assert.equal((await at()).baseOffset, 0)

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
+import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
@@ -38,6 +40,28 @@ test('A broker survives a closed standard output and stops cleanly', async (t) =
   assert.equal((await fetch(`http://127.0.0.1:${port}${path}`)).status, 200)
   child.kill('SIGTERM')
   assert.deepEqual(await once(child, 'exit'), [0, null])
+})
+
+/** Makes a process describe itself at SIGUSR2, which a broker ignores. */
+const REPORTER = `process.on('SIGUSR2', () => {
+  const young = require('node:v8').getHeapSpaceStatistics().find((each) => each.space_name === 'new_space')
+  const youngMib = Math.ceil(young.space_size / 2 ** 20)
+  console.log(JSON.stringify({ pid: process.pid, hasProto: '__proto__' in {}, youngMib }))
+})`
+
+test('A broker that is started without options has a small young generation and no __proto__', async (t) => {
+  const reporter = join(tempDir(t), 'reporter.cjs')
+  writeFileSync(reporter, REPORTER)
+  // With this budget, not even a slow machine lets the young generation grow.
+  const { port, child } = await serve(t, `export SYNOD_MEMORY=128MiB NODE_OPTIONS='--require ${reporter}'`)
+  let output = ''
+  child.stdout?.on('data', (data: Buffer) => (output += data.toString()))
+  await isReady(port)
+  child.kill('SIGUSR2')
+  const [line] = await eventually(() => /^\{"pid".*\}$/m.exec(output) ?? assert.fail(output))
+  const { youngMib, ...facts } = JSON.parse(line) as { readonly youngMib: number }
+  assert.deepEqual(facts, { pid: child.pid, hasProto: false })
+  assert.ok(youngMib <= 4, line)
 })
 
 const withoutLimits = process.platform === 'win32' ? 'Windows has no such limit.' : false

@@ -44,7 +44,7 @@ check(
         await shell(`stat -c %U /proc/${pid}; cat /proc/${pid}/status`),
         /^synod\n[^]*NoNewPrivs:\t1\nSeccomp:\t2/,
       )
-      assert.match(await shell(`cat /proc/${pid}/cmdline`), /--max-semi-space-size/)
+      assert.match(await shell(`cat /proc/${pid}/cmdline`), /--disable-proto/)
 
       const settings = 'cat /etc/synod/secret /etc/synod/broker.yaml'
       const before = await shell(`echo 'logLevel: warn' >> /etc/synod/broker.yaml; ${settings}`)

@@ -52,6 +52,6 @@ export function printed(started: Started, pattern: RegExp): Promise<RegExpExecAr
 export function assertMemoryOptions(pid: number): void {
   if (process.platform !== 'linux') return
   const entries = (file: string): string[] => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0')
-  assert.ok(entries('cmdline').includes('--max-semi-space-size=4'), entries('cmdline').join(' '))
+  assert.ok(entries('cmdline').includes('--disable-proto=delete'), entries('cmdline').join(' '))
   assert.ok(entries('environ').includes('MALLOC_ARENA_MAX=2'))
 }

@@ -89,6 +89,8 @@ export function appendParts(
       outcomes[index] = outcome
       if (--pendingCount > 0) return
       service.appends.delete(running)
+      // The tables that a Set has outgrown keep their entries until a full garbage collection, and so would the whole request.
+      running.giveUp = ignore
       resolve(outcomes)
     }
     const { idempotency, expectedOffset, acks } = options
@@ -137,6 +139,8 @@ function draftsAtLevel(
     return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
   })
 }
+
+function ignore(): void {}
 
 function late(part: PlanPart, timeoutMs: number): PartOutcome {
   const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`

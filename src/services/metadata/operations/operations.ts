@@ -101,7 +101,9 @@ export class Operations {
     invariant(id !== undefined, 'The response names the operation.')
     const operation = this.#group.metadata.operation(id)
     if (operation !== undefined) return operation
-    throw committedBut(`operation ${id} has ended and is no longer stored`, { hint: 'See GET /v1/cluster for its effect.' })
+    throw committedBut(`operation ${id} has ended and is no longer stored`, {
+      hint: 'See GET /v1/cluster for its effect.',
+    })
   }
 }
 
