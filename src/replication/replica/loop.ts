@@ -87,28 +87,20 @@ export class Loop {
     if (this.#isStopped) return
     const moment = this.clock.moment()
     for (const taker of this.#deadlines.takeDue(moment.nowMs)) this.#awake.add(taker)
-    const takers = [...this.#awake]
-    this.#awake.clear()
-    for (let index = 0; index < takers.length; index++) {
-      const taker = takers[index]!
+    // Takers that are woken during this turn wait for the next one, behind those for which the time runs out.
+    let left = this.#awake.size
+    for (const taker of this.#awake) {
+      this.#awake.delete(taker)
       this.#setDeadline(taker, taker.takeTurn(moment))
-      if (index === takers.length - 1 || this.clock.nowMs() - moment.nowMs < TURN_MS_MAX) continue
-      this.#postpone(takers.slice(index + 1))
-      break
+      if (--left === 0 || this.clock.nowMs() - moment.nowMs >= TURN_MS_MAX) break
     }
+    if (this.#awake.size > 0) this.#scheduleTurn()
     if (this.#proposing.size > 0 && mayPropose) {
       const proposing = [...this.#proposing]
       this.#proposing.clear()
       for (const taker of proposing) this.#setDeadline(taker, taker.offerProposals(moment))
     }
     this.#setTimer()
-  }
-
-  /** Moves the takers to the front of the next turn. */
-  #postpone(takers: readonly TurnTaker[]): void {
-    const woken = [...this.#awake]
-    this.#awake.clear()
-    for (const taker of [...takers, ...woken]) this.wake(taker)
   }
 
   #setDeadline(taker: TurnTaker, deadlineMs: number | undefined): void {
