@@ -8,6 +8,7 @@ import type { Ports } from './ports.ts'
 import { Admission } from './resources/admission.ts'
 import { LongRequests } from './resources/long-requests.ts'
 import { createPools, createQueues, type Pools } from './resources/pools.ts'
+import { PendingAppends } from './produce/pending-appends.ts'
 import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 
 /** About a millisecond of work. */
@@ -27,8 +28,7 @@ export class ApiService {
   readonly sticky = new StickyPartitioner(() => this.admission.isIdle)
   /** The topics that are being created by their first use. */
   readonly newTopics = new Map<string, Promise<Topic>>()
-  /** The appends that wait for the log, oldest first. A timer for each would cost more than checking them all in `sweep`. */
-  readonly appends = new Set<{ readonly dueMs: number; giveUp(): void }>()
+  readonly appends = new PendingAppends()
   /** The waits that a shutdown ends. As listeners of `closing`, each would take longer to add than the one before. */
   readonly waits = new Set<Pick<AbortController, 'abort'>>()
   readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
@@ -52,12 +52,7 @@ export class ApiService {
   sweep(): void {
     this.usage.sweep()
     this.longRequests.sweep()
-    const nowMs = performance.now()
-    for (const append of this.appends) {
-      if (append.dueMs > nowMs) break
-      this.appends.delete(append)
-      append.giveUp()
-    }
+    this.appends.giveUpOverdue(performance.now())
   }
 
   /** Ends long polls and ingests. Each protocol ends its own subscriptions, because it may have to announce that. */

@@ -79,18 +79,14 @@ export function appendParts(
     let pendingCount = parts.length
     const timeoutMs = limits.produceTimeoutMs + DEADLINE_GRACE_MS
     const startedAtMs = performance.now()
-    const running = {
-      dueMs: startedAtMs + timeoutMs,
-      giveUp: () => resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs))),
-    }
-    service.appends.add(running)
+    const pending = service.appends.add(startedAtMs + timeoutMs, () =>
+      resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs))),
+    )
     const settle = (index: number, outcome: PartOutcome): void => {
       limits.stages.append(performance.now() - startedAtMs)
       outcomes[index] = outcome
       if (--pendingCount > 0) return
-      service.appends.delete(running)
-      // The tables that a Set has outgrown keep their entries until a full garbage collection, and so would the whole request.
-      running.giveUp = ignore
+      service.appends.remove(pending)
       resolve(outcomes)
     }
     const { idempotency, expectedOffset, acks } = options
@@ -139,8 +135,6 @@ function draftsAtLevel(
     return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
   })
 }
-
-function ignore(): void {}
 
 function late(part: PlanPart, timeoutMs: number): PartOutcome {
   const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`
