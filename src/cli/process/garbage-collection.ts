@@ -13,8 +13,8 @@ const CHECK_MS = 100
  * growth. With V8's own percentage, followers spent a third of their CPU time on these collections.
  */
 const GROWTH_PERCENT = { busy: 200, calm: 50, least: 10 }
-/** A full collection takes about 50 ms of CPU time. */
-const CALM_AFTER_MS = 3_000
+/** A full collection of a small heap takes 10 to 50 ms of CPU time. */
+const CALM_AFTER_MS = 1_000
 
 /** How far the heap may grow before its next full collection. Garbage must not take it beyond half of the budget. */
 export function growthPercent(sinceFullMs: number, usedBytes: number, budgetBytes: number): number {
