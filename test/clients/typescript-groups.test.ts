@@ -303,7 +303,8 @@ test('takes a reused key for a duplicate, but not the failure of another partiti
 
 test('acks a lone job at once, combines the next acks and their credit, and names the one record that was lost', async (t) => {
   const group = await scriptedGroup(t, 'queue', {}, 6)
-  const acks = () => group.socket().sent.flatMap(({ done }) => (done === undefined ? [] : [String(done)]))
+  const acks = () =>
+    group.socket().sent.flatMap(({ done }) => (done === undefined ? [] : [(done as string[]).join()]))
   await group.records([0, 1, 2, 3, 4, 5], { delivery: 'D', leaseMs: LEASE_MS })
   await group.finish()
   await group.finish(3)

@@ -8,7 +8,7 @@ import type { Ports } from './ports.ts'
 import { Admission } from './resources/admission.ts'
 import { LongRequests } from './resources/long-requests.ts'
 import { createPools, createQueues, type Pools } from './resources/pools.ts'
-import { PendingAppends } from './produce/pending-appends.ts'
+import { PendingAppends } from './resources/pending-appends.ts'
 import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 
 /** About a millisecond of work. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { PendingAppends } from '../../../src/api/service/produce/pending-appends.ts'
+import { PendingAppends } from '../../../src/api/service/resources/pending-appends.ts'
 
 test('exactly the appends that are overdue and not removed are given up, oldest first', () => {
   const steps = fc.array(fc.tuple(fc.constantFrom('add', 'add', 'remove', 'sweep'), fc.nat(6)), {
