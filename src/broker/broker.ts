@@ -14,7 +14,7 @@ import {
   describeSecretMetrics,
 } from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
-import { connectionsWithin, openFilesMax, connectionsInMemory } from './open-files.ts'
+import { connectionsWithin, openFilesMax, connectionsInMemory } from './config/open-files.ts'
 import { findWorkingCluster, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
@@ -214,7 +214,7 @@ class Broker implements RunningBroker {
       publicUrl: () => this.publicUrl,
       onRemoved: () => {
         this.isRemoved = true
-        logger.info({}, 'The cluster removed this broker: it stops. Its data folder can be deleted.')
+        logger.info({}, 'The cluster removed this broker: it stops.')
         void this.stop()
       },
       onFatal: (error) => {

@@ -7,7 +7,7 @@ import { TcpSockets, type DialTls } from '../replication/transport/tcp-sockets.t
 import { SYSTEM_CLOCK } from '../base/time/clock.ts'
 import { invariant } from '../base/invariant.ts'
 import { type MembershipOptions, ownAddress } from './membership/membership.ts'
-import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
+import { brokerConnectionsWithin, openFilesMax } from './config/open-files.ts'
 import type { BrokerSecrets } from './secrets.ts'
 
 const HELLO_TIMEOUT_MS = 1_000

@@ -44,6 +44,13 @@ export async function runMachine(options: MachineOptions): Promise<'stopped' | '
       if (event.kind === 'ready') return logger.info(facts, 'The process of this broker runs.')
       if (event.kind === 'ended')
         return logger.error({ ...facts, reason: event.reason }, 'The process of this broker has ended.')
+      const index = specs.findIndex(({ id }) => id === event.id)
+      const { dataFolder } = processConfig(config, index, count)
+      const advice =
+        index === 0
+          ? `Keep ${dataFolder}: it holds the data of the other processes too`
+          : `Its folder ${dataFolder} can be deleted`
+      logger.info(facts, `This broker was removed from the cluster. ${advice}.`)
       port.remove(event.id)
       members.delete(event.id)
       if (members.size === 0) onAllRemoved()

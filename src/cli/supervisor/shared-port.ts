@@ -2,6 +2,10 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
 import { BACKLOG, TCP_OPTIONS } from '../../base/listener/listener.ts'
+import { FairQueue } from '../../base/pools/fair-queue.ts'
+import { plainAddress, strangerAt } from '../../base/pools/holder.ts'
+import { Pool, type Claim } from '../../base/pools/pool.ts'
+import { connectionsWithin, openFilesMax } from '../../broker/config/open-files.ts'
 import { SILENT_MS, type ToBroker, type ToSupervisor } from './messages.ts'
 
 interface Worker {
@@ -23,16 +27,18 @@ export class SharedPort {
   readonly #server: Server
   /** By broker id, the next in turn first. Undefined while a process does not run. */
   readonly #workers: Map<string, Worker | undefined>
-  readonly #waiting: Socket[] = []
+  /** The connections that no broker has been offered yet. Addresses take turns, and the one with most loses. */
+  readonly #waiting = new FairQueue<{ readonly socket: Socket; readonly claim: Claim }>()
+  readonly #places: Pool
 
-  constructor(ids: readonly string[]) {
+  /** By default, so few connections wait that descriptors are left to restart a broker. */
+  constructor(ids: readonly string[], capacity = Math.min(BACKLOG, connectionsWithin(openFilesMax()))) {
     this.#workers = new Map(ids.map((id) => [id, undefined]))
+    this.#places = new Pool({ name: 'waiting', unit: 'waiting connections', capacity, loser: 'oldest' })
     this.#server = createServer({ ...TCP_OPTIONS, pauseOnConnect: true }, (socket) => {
-      this.#waiting.push(socket.on('error', () => socket.destroy()))
+      this.#enqueue(socket.on('error', () => socket.destroy()))
       this.#distribute()
     })
-    // Counts only the connections that no broker has taken yet.
-    this.#server.maxConnections = BACKLOG
   }
 
   /** Rejects with socket errors such as EADDRINUSE. Later errors go to `onError`, and the port stays open. */
@@ -74,6 +80,19 @@ export class SharedPort {
     this.#workers.delete(id)
   }
 
+  #enqueue(socket: Socket): void {
+    // A connection that was reset has no address.
+    if (socket.remoteAddress === undefined) return void socket.destroy()
+    const holder = strangerAt(plainAddress(socket.remoteAddress))
+    const drop = (): void => {
+      this.#waiting.delete(entry)
+      socket.destroy()
+    }
+    const entry = { socket, claim: this.#places.claim(holder, drop) }
+    if (entry.claim.take(1)) this.#waiting.add(holder.caller, entry)
+    else drop()
+  }
+
   #received(worker: Worker, message: ToSupervisor): void {
     if (message.kind === 'report') {
       worker.reportedAtMs = performance.now()
@@ -91,7 +110,7 @@ export class SharedPort {
     worker.isClosed = !message.isTaken
     // This closes only the supervisor's descriptor.
     if (message.isTaken) offered?.destroy()
-    else if (offered !== undefined) this.#waiting.unshift(offered)
+    else if (offered !== undefined) this.#enqueue(offered)
   }
 
   #whyNotReady(): string | undefined {
@@ -104,15 +123,17 @@ export class SharedPort {
 
   /** Only if no broker is ready do the others get connections, so that a probe learns the reason. */
   #distribute(): void {
-    if (this.#waiting.length === 0) return
+    if (this.#waiting.size === 0) return
     const open = [...this.#workers].flatMap(([id, worker]) =>
       worker?.reportedAtMs === undefined || worker.isClosed || !worker.child.connected ? [] : { id, worker },
     )
     const ready = open.filter(({ worker }) => reasonOf(worker) === undefined)
     for (const { id, worker } of ready.length > 0 ? ready : open) {
       if (worker.offered !== undefined) continue
-      worker.offered = this.#waiting.shift()
-      if (worker.offered === undefined) return
+      const next = this.#waiting.shift()
+      if (next === undefined) return
+      next.claim.release()
+      worker.offered = next.socket
       worker.reportsSinceOffer = 0
       send(worker, { kind: 'connection' }, worker.offered)
       this.#workers.delete(id)

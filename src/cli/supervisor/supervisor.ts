@@ -122,6 +122,8 @@ export class Supervisor {
       let failure: CommandError | undefined
       broker.ended = new Promise((ended) => {
         const onEnd = (reason: string): void => {
+          // A failed spawn emits both events.
+          if (broker.child !== child) return
           const pid = child.pid ?? 0
           broker.child = undefined
           broker.url = undefined
@@ -144,7 +146,8 @@ export class Supervisor {
           onEnd(signal === null ? `it exited with code ${code}` : `it was killed by ${signal}`),
         )
       })
-      if (child.stdout === null) throw new Error('The standard output of a broker must be a pipe.')
+      // Without a free descriptor, a child has no pipes, and emits 'error'.
+      if (!child.stdout) return
       createInterface({ input: child.stdout }).on('line', (text) => {
         const line = parseReadyLine(text)
         if (line === undefined) return

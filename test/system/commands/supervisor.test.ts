@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -55,6 +55,19 @@ function pids(supervisor: Supervisor): number[] {
 }
 
 describe('Supervisor', () => {
+  test('a process that cannot be spawned ends once, so that only one restart follows', async (t) => {
+    let closed: Promise<unknown> | undefined
+    const onSpawn = (_id: string, child: ChildProcess): void => {
+      closed = new Promise((resolve) => child.on('close', () => setImmediate(resolve)))
+    }
+    const folder = tempDir(t)
+    const spec = { ...fakeBroker(folder, '1'), command: join(folder, 'missing') }
+    const { supervisor, events } = supervise(t, [spec], { onSpawn })
+    await assert.rejects(supervisor.start(), /ENOENT/)
+    await closed
+    assert.deepEqual(pluck(events, 'kind'), ['ended'])
+  })
+
   test('starts every broker, keeps their logs, and leaves none after stop', async (t) => {
     const folder = tempDir(t)
     const { supervisor, events } = supervise(t, [fakeBroker(folder, '1'), fakeBroker(folder, '2')])

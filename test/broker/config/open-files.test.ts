@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerConnectionsWithin, connectionsWithin, openFilesMax } from '../../src/broker/open-files.ts'
+import {
+  brokerConnectionsWithin,
+  connectionsWithin,
+  openFilesMax,
+} from '../../../src/broker/config/open-files.ts'
 
 test('clients may use three quarters of the file descriptors', () => {
   assert.equal(connectionsWithin(1_024), 768)
