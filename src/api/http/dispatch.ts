@@ -126,6 +126,7 @@ export class Dispatcher {
   dispatchWhole(whole: WholeRequest): void {
     const { head, target, account } = whole
     const request = new ApiRequest(this.#gateway, head, account)
+    this.#gateway.options.traffic.fastPathCount++
     try {
       this.#checkHead(head)
       const waiting = target.steps.admit(request, target.params)
@@ -164,6 +165,9 @@ export class Dispatcher {
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
         hint: `Send at most ${REQUEST_HEADERS_MAX}.`,
       })
+    // Node accepts a request line without a version, and even reads headers after it. A proxy would not.
+    if (request.httpVersion === '0.9')
+      throw new SynodError('malformed-request', 'The request line has no HTTP version.')
     if (request.headers.host === undefined && request.httpVersion === '1.1')
       throw new SynodError('malformed-request', 'The request has no Host header.', {
         hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',

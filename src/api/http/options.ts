@@ -65,7 +65,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   lingerBytesMax: 16 * MIB,
   /** One client frame of a WebSocket session. Must be large enough for a full batch. */
   sessionFrameBytesMax: 5 * MIB,
-  traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed'>,
+  traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed' | 'fastPathCount'>,
 }
 
 export interface GatewayOptions extends Readonly<typeof DEFAULT_GATEWAY_OPTIONS> {

@@ -14,6 +14,8 @@ interface TopicCounts {
 
 /** Counts what passes through a broker. It costs a lookup and an addition per request or batch, and nothing per record. */
 export class Traffic {
+  /** Produce requests that bypassed Node's HTTP server. */
+  fastPathCount = 0
   readonly #topics = new Map<string, TopicCounts>()
   readonly #requests = new Map<string, Map<number, number>>()
   readonly #errors = new Map<string, number>()
@@ -43,7 +45,7 @@ export class Traffic {
 
   /** All `errorCodes` are reported from the start, because Prometheus sees no increase in the first sample of a series. */
   describe(
-    { labelled }: Metrics,
+    { counter, labelled }: Metrics,
     { errorCodes, hasTopic }: { readonly errorCodes: readonly string[]; hasTopic(name: string): boolean },
   ): void {
     const perTopic = (name: string, help: string, field: keyof TopicCounts) =>
@@ -61,6 +63,7 @@ export class Traffic {
         Array.from(counts, ([status, count]): Sample => [[operation || 'none', String(status)], count]),
       ),
     )
+    counter('fast_path_requests_total', 'Produce requests that took the fast path.', () => this.fastPathCount)
     labelled('errors_total', 'Errors in responses, streams and WebSocket frames.', ['code'], async () =>
       errorCodes.map((code) => [[code], this.#errors.get(code) ?? 0]),
     )

@@ -6,6 +6,7 @@ import { test, type TestContext } from 'node:test'
 
 import type { GatewayOptions } from '../../../src/api/http/options.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
+import { Traffic } from '../../../src/base/observability/traffic.ts'
 import { eventually } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { TestCertificates } from '../../support/tls/certificates.ts'
@@ -43,7 +44,8 @@ async function open(t: TestContext, options: Partial<GatewayOptions> = {}) {
 }
 
 test('a connection that only produces bypasses Node’s server, until it sends another request', async (t) => {
-  const { connect, parsedByNode } = await open(t)
+  const traffic = new Traffic()
+  const { connect, parsedByNode } = await open(t, { traffic })
   const { send } = await connect()
   await send(produce('a'), 201)
   await send(produce('longer', 'records?key=k'), 201)
@@ -53,6 +55,7 @@ test('a connection that only produces bypasses Node’s server, until it sends a
   await send(LIVEZ, 200)
   await send(produce('a'), 201)
   assert.deepEqual(parsedByNode, ['GET', 'POST'])
+  assert.equal(traffic.fastPathCount, 4)
 })
 
 test('with the fast path off, Node’s server gets every request', async (t) => {

@@ -89,6 +89,7 @@ const conversation = fc.record({
     { arbitrary: request, weight: 3 },
     { arbitrary: damaged, weight: 2 },
     fc.oneof(request, damaged).map((next) => GOOD + next),
+    fc.tuple(request, fc.nat(8)).map(([text, missing]) => text.slice(0, -1 - missing)),
   ),
   /** Where the text is split into two writes. */
   splitAt: fc.oneof(fc.constant(0), fc.nat(150)),
@@ -125,6 +126,7 @@ function comparable(text: string, { isUsed }: Conversation): string[] {
     const isProblem = response.includes('application/problem+json')
     const stable = response
       .replaceAll(/(Request-Id: |"requestId":"|"timestamp":"|Date: |Record-Slot: )[^"\r]*/g, '$1')
+      .replaceAll(/127\.0\.0\.1:\d+/g, '')
       .replace(/Content-Length: \d+/, (line) => {
         assert.equal(Number(line.slice(16)), response.length - response.indexOf('\r\n\r\n') - 4, response)
         return ''

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 
 import { disconnect } from '../../../base/listener/raw-socket.ts'
+import { afterReading } from '../../../base/listener/read-pace.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import type { Dispatcher, ProduceTarget, WholeRequest } from '../dispatch.ts'
@@ -104,7 +105,8 @@ export class FastConnection implements WholeRequest {
     if (this.#bytes !== undefined) socket.push(this.#bytes.subarray(0, this.#filled))
     this.#release()
     this.#serveHttp()
-    if (this.#hasEnded) socket.push(null)
+    // From the network, the end would come with a later read, so a rejection of these bytes can still be sent.
+    if (this.#hasEnded) afterReading(socket, () => socket.push(null))
   }
 
   readonly #release = (): void => {

@@ -103,9 +103,12 @@ export class ConnectionTracker {
     }
     this.#connections.set(socket, connection)
     // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever.
-    socket.once('end', () => {
-      if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
-    })
+    // Its own listener comes later than this one if the fast path had the connection, and must run first.
+    socket.once('end', () =>
+      process.nextTick(() => {
+        if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
+      }),
+    )
     socket.once('close', () => {
       this.#connections.delete(socket)
       connection.account.close()
@@ -250,8 +253,8 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   const pending = parts.connections.pendingOn(socket)
   const lastValid = pending.findLast((response) => response.req.complete)
   const respond = (): void => reject(error, socket, parts)
-  // A stream may never end.
-  if (pending.some((response) => response.headersSent && !response.writableEnded)) return respond()
+  // A stream may never end. A rejection that waits behind a running request must not cost that one its response.
+  if (pending[0]?.headersSent === true && !pending[0].writableEnded) return respond()
   if (lastValid !== undefined) return void lastValid.once('close', respond)
   const turn = parts.pace(socket as Socket)
   if (turn === undefined) respond()

@@ -30,7 +30,7 @@ test('a produce gets its real result even if invalid HTTP follows it', async (t)
 })
 
 test('a produce gets its result even if a rejected request and invalid HTTP follow it', async (t) => {
-  const { port } = await openWithTopic(t)
+  const { port } = await openWithTopic(t, { fastPath: false })
   const { socket, received, closed } = await rawConnection(t, port)
   socket.end(`${PRODUCE}${PRODUCE.replace('/t/', '/../')}\0`)
   await closed
@@ -142,6 +142,17 @@ test('a connection with too many pipelined requests is closed', async (t) => {
   await greedy.closed
   assert.equal(patient.socket.destroyed, false)
   assert.equal((await fetch(`${url}/livez`)).status, 200)
+})
+
+test('a request line without a version is rejected, and so is a body that is cut off', async (t) => {
+  const { ports, port } = await openWithTopic(t)
+  for (const request of [PRODUCE.replace(' HTTP/1.1\r', ''), PRODUCE.slice(0, -1)]) {
+    const { socket, received, closed } = await rawConnection(t, port)
+    socket.end(request)
+    await closed
+    assert.match(received(), /^HTTP\/1\.1 400 Bad Request\r\n/)
+  }
+  assert.deepEqual(ports.log.appends, [])
 })
 
 test('a Host header is required, except in HTTP/1.0', async (t) => {
