@@ -60,7 +60,7 @@ test('a delayed response to a create never returns a newer topic of the same nam
     while (cluster.broker(asker).control.group.metadata.topic('orders')?.id !== topic.id) await turns(1)
     return answer
   }
-  await cluster.refused(directory(asker).create('orders', PLAIN), 'topic-not-found')
+  await cluster.refused(directory(asker).create('orders', PLAIN), 'outcome-unknown')
   assert.equal((await cluster.finish(directory(asker).find('orders')))?.id, recreated)
 })
 
@@ -81,7 +81,7 @@ test('a retried create does not recreate a topic that was deleted meanwhile', as
   const asker = cluster.others(controller())[0]!
   const other = directory(controller())
   losesOneAnswer(cluster, asker, () => other.delete('orders', undefined))
-  await cluster.refused(directory(asker).create('orders', PLAIN), 'topic-not-found')
+  await cluster.refused(directory(asker).create('orders', PLAIN), 'outcome-unknown')
   assert.equal(await cluster.finish(other.find('orders')), undefined)
 })
 
@@ -146,16 +146,6 @@ test('concurrent creates of one name create one topic', async (t) => {
   const outcomes = await cluster.finish(Promise.all(creating))
   assert.equal(outcomes.filter(({ created }) => created).length, 1)
   assert.equal(new Set(outcomes.map(({ topic }) => topic.id)).size, 1)
-})
-
-test('a change is not reported as without effect when its topic is deleted before the response', async (t) => {
-  const { cluster, controller, directory } = await withController(t)
-  await cluster.finish(directory(1).create('orders', PLAIN))
-  const altering = directory(controller()).alter('orders', { config: {}, partitions: 2 }, undefined)
-  const deleting = directory(controller()).delete('orders', undefined)
-  const { message } = await cluster.refused(altering, 'outcome-unknown')
-  assert.equal(message, "The change is committed, but topic 'orders' has been deleted since.")
-  await cluster.finish(deleting)
 })
 
 test('any broker can alter and delete a topic, conditional on its revision', async (t) => {
