@@ -242,12 +242,14 @@ export class TestCluster {
     topic: Topic,
     more: Partial<Omit<ReadRequest, 'topic'>> = {},
   ): Promise<readonly string[]> {
-    const { batches } = await this.services(at).log.read({ ...readAll(topic), ...more })
+    const { batches, highWatermark } = await this.services(at).log.read({ ...readAll(topic), ...more })
     const from = more.fromOffset ?? 0
-    return batches
-      .flatMap((batch) => batch.records)
-      .filter((record) => record.offset >= from)
-      .map((record) => Buffer.from(record.value).toString())
+    const records = batches.flatMap((batch) => batch.records).filter((record) => record.offset >= from)
+    const values = records.map((record) => Buffer.from(record.value).toString())
+    // One read from the disk returns only so many batches.
+    const next = (records.at(-1)?.offset ?? Infinity) + 1
+    if (next >= highWatermark || 'recordsMax' in more || 'bytesMax' in more) return values
+    return [...values, ...(await this.read(at, topic, { ...more, fromOffset: next }))]
   }
 }
 

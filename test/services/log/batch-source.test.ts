@@ -110,7 +110,7 @@ test('readers of older records stay within the budget, and never evict the newes
   assert.equal(source.bytes, 0)
 })
 
-test('a replica that nobody reads keeps only the batches that the index lacks, also for its first reader', async () => {
+test('a replica that no client reads keeps only the batches that the index lacks, also for its first reader', async () => {
   const { index, source, loads, a } = open(4 * MIB)
   index.offset = 0
   for (const offset of range(0, 6)) a.batches.add(entryFor(offset), offset)

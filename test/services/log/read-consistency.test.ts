@@ -7,6 +7,8 @@ import { highWatermark, partitionOn, withTopic } from '../../replication/with-to
 async function late(t: TestContext) {
   const { cluster, topic, leader } = await withTopic(t, {}, { maxLagSlots: 5 })
   const follower = cluster.others(leader)[0]!
+  // After a read, the leader keeps new records in memory, and can serve them although its disk hangs.
+  await cluster.finish(cluster.read(leader, topic))
   await cluster.finish(cluster.append(leader, topic, '0'))
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 1))
   cluster.isolate(follower)

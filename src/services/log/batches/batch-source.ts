@@ -104,7 +104,7 @@ export class BatchSource {
 
 interface SharedParts extends Pick<SourceOptions, 'store' | 'pace'> {
   readonly tails: TailCache
-  /** The tails of replicas that nobody has read. They keep a batch only until the index has it. */
+  /** The tails of replicas that no client has read. They keep a batch only until the index has it. */
   readonly unread: TailCache
   readonly pages: PageCache
   readonly loads: WorkQueue

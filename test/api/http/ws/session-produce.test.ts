@@ -164,6 +164,7 @@ test('produces stay in their order while their topic is being looked up', async 
   const learned = new Promise<void>((resolve) => (learn = resolve))
   const find = t.mock.method(server.ports.topics, 'find')
   // The name is not known at first, so the controller is asked; before it answers the topic is known here.
+  t.mock.method(server.ports.topics, 'known').mock.mockImplementationOnce(() => undefined)
   find.mock.mockImplementationOnce(async () => {
     await learned
     return topic

@@ -215,9 +215,11 @@ test('one partition without a leader does not keep the others from being read', 
 test('throws a permanent error after returning the records before it', async (t) => {
   const { ports, topic } = await withTopic(t, 2)
   await fill(ports, topic, 0, 1)
-  ports.log.beforeRead = async ({ partition }) => {
-    if (partition === 0) return
-    await turns(20)
+  let fail = (): void => undefined
+  const failing = new Promise<void>((resolve) => (fail = resolve))
+  ports.log.beforeRead = async ({ partition, fromOffset }) => {
+    if (partition === 0) return fromOffset > 0 ? fail() : undefined
+    await failing
     throw new SynodError('topic-deleted', 'gone')
   }
   const follower = follow(ports, topic, { 0: 0, 1: 0 })
