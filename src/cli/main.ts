@@ -8,7 +8,7 @@ const args = process.argv.slice(2)
 /** These commands keep running when their output cannot be written. */
 const isServer = args[0] === 'dev' || args[0] === 'serve'
 
-if (args[0] === 'serve') await becomeBrokerProcess()
+if (args[0] === 'serve') becomeBrokerProcess()
 keepDebuggerClosed()
 stopWithNpx()
 if (isServer) ignoreReloadSignals()

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
 import {
@@ -80,6 +81,10 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
   if (settings.memory !== parsed.data.memory && sources.get('memory') !== 'default')
     warnings.push(
       `memory ${parsed.data.memory} does not fit the container's limit of ${sizeText(limitBytes)}, so the broker uses ${settings.memory}. Lower the setting or raise the limit.`,
+    )
+  if (sources.get('memory') !== 'default' && (bytesOfSize(settings.memory) ?? 0) > totalmem())
+    warnings.push(
+      `memory ${settings.memory} is more than the ${sizeText(totalmem())} of this machine, so the system may kill the broker under load. Lower the setting.`,
     )
   return { config: check(settings, warnings), settings, sources, warnings }
 }

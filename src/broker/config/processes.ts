@@ -57,11 +57,10 @@ function storedIndexes(config: BrokerConfig): number[] {
 }
 
 function leftOver(config: BrokerConfig, indexes: readonly number[]): SynodError {
-  const ids = indexes.map((index) => idOf(config, index)).join(', ')
   const folders = indexes.map((index) => folderOf(config, index)).join(', ')
   return new SynodError(
     'invalid-config',
-    `With processes ${config.processes}, broker ${ids} would not run, but has data in ${folders}.`,
+    `With processes ${config.processes}, the data in ${folders} would be left without a broker.`,
     {
       hint: `Start with processes ${indexes.at(-1)! + 1}. To run fewer, then move the data away with \`synod broker remove ID --wait\`, and delete the folder of each broker that \`synod broker list\` no longer shows.`,
     },

@@ -235,11 +235,14 @@ export function configFields(): readonly ConfigField[] {
   }))
 }
 
+/** Other settings take 'on' and 'off', so people try them here too. */
+const BOOLEANS = new Map(Object.entries({ true: true, on: true, false: false, off: false }))
+
 /** Converts a variable or flag to the type of its setting. Validation happens later. */
 export function valueOfText(path: string, text: string): unknown {
   const schema = SETTINGS.get(path)
   const inner = schema === undefined ? undefined : core(schema)
-  if (inner instanceof z.ZodBoolean) return text === 'true' ? true : text === 'false' ? false : text
+  if (inner instanceof z.ZodBoolean) return BOOLEANS.get(text) ?? text
   if (inner instanceof z.ZodNumber || inner instanceof z.ZodUnion)
     return /^-?\d+$/.test(text) ? Number(text) : text
   if (inner instanceof z.ZodArray)

@@ -18,7 +18,9 @@ export function addBroker(program: Command, output: Output): void {
   withAdminOptions(
     broker
       .command('stop-check')
-      .description('check that writes would continue without a broker; exits with 75 if not')
+      .description(
+        'check that writes would continue without a broker and the other processes of its machine; exits with 75 if not',
+      )
       .argument('<broker>', 'broker id', parseWhole)
       .option('--wait', 'wait until they would'),
   ).action((id: number, options: WaitOptions) =>

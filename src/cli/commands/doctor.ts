@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { PROCESS_ID_STEP } from '../../base/ids.ts'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
 import { internalNetwork } from '../../broker/config/network-rules.ts'
-import { planProcesses } from '../../broker/config/processes.ts'
+import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { ClientCredentials } from '../client/credentials.ts'
 import { UnreachableError } from '../client/errors.ts'
@@ -123,14 +123,21 @@ async function examineMachine(
   credentials: ClientCredentials,
 ): Promise<readonly Finding[]> {
   const answering = await brokerAt(listenerUrl(config.public), credentials)
+  const { count } = planProcesses(config)
   // A different broker on this port blocks the start like any other program.
-  const machine = config.processes === 1 ? Number(answering) : Number(answering) % PROCESS_ID_STEP
+  const machine = count === 1 ? Number(answering) : Number(answering) % PROCESS_ID_STEP
   const broker = named === undefined || machine === named ? answering : undefined
+  const ports = [await checkPort({ name: 'public.port', ...config.public }, broker)]
+  for (let index = 0; index < count; index++) {
+    const own = processConfig(config, index, count)
+    const owner = count === 1 ? broker : broker && String(own.brokerId)
+    if (count > 1) ports.push(await checkPort({ name: 'public.port', ...own.public }, owner))
+    ports.push(await checkPort({ name: 'internal.port', ...own.internal }, owner))
+  }
   return [
     ...(await checkFolder(config.dataFolder, named)),
     ...(await checkDisk(config.dataFolder)),
-    await checkPort({ name: 'public.port', ...config.public }, broker),
-    await checkPort({ name: 'internal.port', ...config.internal }, broker),
+    ...ports,
     ...checkCertificateFiles(config, internalNetwork(config).dialledHost),
   ]
 }

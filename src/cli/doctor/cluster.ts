@@ -126,7 +126,7 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
     ? problem(
         'cluster',
         `Broker ${id} at ${url} is down.`,
-        `Start it. If its process exists, it is frozen or cut off. If its disk is permanently lost, run: synod broker remove ${id} --force`,
+        `Start it, unless its supervisor does. If its process exists, it is cut off, or frozen and has to be killed. If its disk is permanently lost, run: synod broker remove ${id} --force`,
       )
     : problem(
         'cluster',

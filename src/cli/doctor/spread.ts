@@ -20,8 +20,8 @@ export function checkSpread(
   const count = new Set(machines.values()).size
   if (count === brokers.length) return []
   if (count < BROKERS_WANTED) {
-    const sentence = `The ${brokers.length} brokers run on ${countText(count, 'machine')}, so the cluster does not tolerate the loss of one.`
-    return [warning('cluster', sentence, 'Run at least three machines.')]
+    const sentence = `The ${brokers.length} brokers run on ${countText(count, 'machine')}, so the cluster does not tolerate the loss of a machine.`
+    return [warning('cluster', sentence, 'Run at least three machines. Until then, take backups.')]
   }
   const crowded = partitions.filter(
     ({ replicas }) => new Set(replicas.map((id) => machines.get(id))).size < Math.min(replicas.length, count),

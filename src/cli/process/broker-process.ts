@@ -55,11 +55,11 @@ function restartAsBrokerProcess(): void {
 const LARGE_MODULES = ['node:crypto', 'node:http', 'node:http2', 'node:https', 'node:zlib']
 
 /** Gives this process a broker's options. Call it first, because it may start the program again. */
-export async function becomeBrokerProcess(): Promise<void> {
+export function becomeBrokerProcess(): void {
   restartAsBrokerProcess()
   if (!isGiven('--disable-proto', process.execArgv, process.env))
     Reflect.deleteProperty(Object.prototype, '__proto__')
-  await Promise.all(LARGE_MODULES.map((name) => import(name)))
+  for (const name of LARGE_MODULES) process.getBuiltinModule(name)
   // This loads Node's module for `fetch`.
   void Response
   holdYoungGeneration()

@@ -64,7 +64,7 @@ describe('precedence', () => {
 
   test('reads booleans, numbers and lists from texts', () => {
     const { config } = load({
-      env: { SYNOD_AUTO_CREATE_TOPICS: 'true', SYNOD_SEEDS: '1=127.0.0.1:1, 2=[::1]:2' },
+      env: { SYNOD_AUTO_CREATE_TOPICS: 'on', SYNOD_SEEDS: '1=127.0.0.1:1, 2=[::1]:2' },
       flags: { brokerId: '1', insecure: true, produceTimeoutMs: '700' },
     })
     assert.equal(config.autoCreateTopics, true)
@@ -154,6 +154,7 @@ describe('memory', () => {
       '409MiB',
       "memory 2GiB does not fit the container's limit of 512MiB, so the broker uses 409MiB. Lower the setting or raise the limit.",
     ])
+    assert.match(within(Infinity, '999999GiB')[1]!, /is more than the \d+MiB of this machine/)
     assert.throws(() => within(159), /limit of 159MiB is too low: a broker needs at least 160MiB/)
   })
 

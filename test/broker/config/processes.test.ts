@@ -30,7 +30,10 @@ test('no store is left without its process', (t) => {
   assert.equal(planProcesses(machine({ dataFolder }), 1).count, 3)
   assert.equal(planProcesses(machine({ dataFolder, processes: '3' })).count, 3)
   for (const processes of ['1', '2'])
-    assert.throws(() => planProcesses(machine({ dataFolder, processes })), /broker 2003 would not run/)
+    assert.throws(
+      () => planProcesses(machine({ dataFolder, processes })),
+      /broker-2003 would be left without a broker/,
+    )
 })
 
 test('settings that cannot be divided are rejected', () => {

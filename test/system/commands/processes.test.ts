@@ -170,12 +170,13 @@ test('a broker gets a second process and loses it again, and keeps its records',
     await call(double.url, `/v1/topics/new/records?partition=${partition}`, json('POST', partition))
   const { out } = await runSynod(['doctor', ...settings, '--processes', '2', '--url', double.url])
   assert.match(out, /The 2 brokers run on 1 machine/)
+  assert.match(out, /internal.port \S+ is in use, and broker 1001 runs here/)
   assert.doesNotMatch(out, /^problem/m)
   await double.stop()
 
   const fewer = await runSynod(['serve', ...settings])
   assert.equal(fewer.code, EXIT.usage)
-  assert.match(fewer.err, /broker 1001 would not run, but has data in .*\n.*Start with processes 2/)
+  assert.match(fewer.err, /broker-1001 would be left without a broker.*\n.*Start with processes 2/)
   const recovery = await runSynod(['unsafe-recover', ...settings, '--processes', '2', '--json'])
   assert.deepEqual((JSON.parse(recovery.out) as { lost: string[] }).lost, [])
 

@@ -79,5 +79,7 @@ function leavingOne(
   }
   if (replicas.length <= about.others || isInternalTopic(topic.name)) return undefined
   const detail = `${where} has ${replicas.length} replicas; without broker ${about.broker} there are ${about.others} brokers to hold them.`
-  return { code: 'not-enough-brokers', detail, hint: 'Add a broker first, or reduce the replicas.' }
+  const others = replicas.filter((id) => id !== about.broker).join(',')
+  const hint = `Add a broker first, or give each such partition fewer replicas: synod partition move ${topic.name} ${partition} --replicas ${others} --wait`
+  return { code: 'not-enough-brokers', detail, hint }
 }
