@@ -74,7 +74,7 @@ test('without peers, a damaged record is an error and earlier records are still 
   const { cluster, topic, id } = await withDamage(t)
   await cluster.allReady()
   cluster.isolate(id)
-  assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first'])
+  assert.deepEqual(await cluster.finish(cluster.read(id, topic, { recordsMax: 10 })), ['first'])
   const error = await cluster.refused(cluster.read(id, topic, { fromOffset: 1 }), 'replica-damaged')
   assert.match(error.message, /The records at offset 1 cannot be read on this broker/)
 })

@@ -236,7 +236,7 @@ export class TestCluster {
     })
   }
 
-  /** Values from an offset on, as broker `at` serves them. */
+  /** Values from an offset on, as broker `at` serves them. With a limit, it reads only once. */
   async read(
     at: number,
     topic: Topic,
