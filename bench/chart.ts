@@ -14,9 +14,10 @@ const ROWS = {
   W5: ['One record at a time', 'until a subscriber has it (W5)'],
 }
 const COLORS = ['#9db8e8', '#2f62c4']
+const LABEL_COLORS = ['#1f2328', '#fff']
 const MUTED = '#59636e'
 /** In pixels. */
-const SIZE = { width: 760, top: 92, left: 220, right: 50, bar: 18, gap: 18 }
+const SIZE = { width: 760, top: 92, left: 220, right: 24, bar: 18, gap: 18 }
 
 interface Run {
   readonly label: string
@@ -53,7 +54,7 @@ function chartOf(runs: readonly Run[]): string {
       const y = rowY + index * (bar + 2)
       return `<rect x="${left}" y="${y}" width="${x(ratio.median) - left}" height="${bar}" fill="${COLORS[index]}"/>
 <path d="M${x(ratio.least)} ${y + 5}v8v-4H${x(ratio.most)}v-4v8" stroke="#1f2328" fill="none"/>
-<text x="${x(Math.max(1, ratio.most)) + 8}" y="${y + 14}">${ratio.median.toFixed(2)}</text>`
+<text x="${left + 8}" y="${y + 14}" fill="${LABEL_COLORS[index]}" font-weight="600">${ratio.median.toFixed(2)}</text>`
     })
     return [
       `<text x="20" y="${rowY + 15}">${title}</text><text x="20" y="${rowY + 33}" fill="${MUTED}">${detail}</text>`,
