@@ -5,6 +5,7 @@ import { TopicFollower, type Chunk, type FollowOptions } from '../../../../src/a
 import type { Log, ReadRequest } from '../../../../src/services/log/port/log.ts'
 import { SYSTEM_CLOCK } from '../../../../src/base/time/clock.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
+import { readAll } from '../../../support/cluster.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { turns } from '../../../support/virtual-clock.ts'
 import { openPorts, type TestPorts } from '../../http/support/test-ports.ts'
@@ -21,7 +22,12 @@ const defaults: FollowOptions = {
 
 async function withTopic(t: TestContext, partitions = 1) {
   const ports = await openPorts(t)
-  return { ports, topic: await ports.topics.add('t', partitions) }
+  const topic = await ports.topics.add('t', partitions)
+  // After its first read, a partition keeps new records in memory. The order of reads from the disk would depend on chance.
+  for (let partition = 0; partition < partitions; partition++)
+    await ports.log.read({ ...readAll(topic), partition })
+  ports.log.reads.length = 0
+  return { ports, topic }
 }
 
 function follow(
