@@ -43,6 +43,7 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
     await page.keyboard.press('ArrowRight')
     await caption(page, 'The producer sends the record “b” to broker 1.')
     await page.getByText('As a table').click()
+    await page.locator('.message-diagram tbody tr').first().waitFor()
     assert.equal(await page.locator('.message-diagram tbody tr').count(), await page.locator('.item').count())
     assert.deepEqual(await accessibilityFindings(page), [])
     assert.deepEqual(await page.evaluate(OVERLAPPING_LABELS), [])
