@@ -165,8 +165,8 @@ export class Dispatcher {
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
         hint: `Send at most ${REQUEST_HEADERS_MAX}.`,
       })
-    // Node accepts a request line without a version, and even reads headers after it. A proxy would not.
-    if (request.httpVersion === '0.9')
+    // HTTP/0.9 has no headers, but Node reads them, and a body too. A proxy would not.
+    if (request.httpVersion === '0.9' && request.rawHeaders.length > 0)
       throw new SynodError('malformed-request', 'The request line has no HTTP version.')
     if (request.headers.host === undefined && request.httpVersion === '1.1')
       throw new SynodError('malformed-request', 'The request has no Host header.', {
