@@ -123,6 +123,7 @@ test('a replica that no client reads keeps only the batches that the index lacks
   a.batches.turnEnded()
   assert.deepEqual([await a.read(4, { ...PIECE, recordsMax: 10 }), loads], [[4, 5, 6], []])
   assert.deepEqual([await a.read(2), loads], [[2, 3], ['piece']])
+  assert.deepEqual((await a.read(2, { ...PIECE, recordsMax: 10 })).slice(0, 3), [2, 3, 4])
   a.batches.close()
   assert.equal(source.bytes, 0)
 })

@@ -7,7 +7,7 @@ import type { LogStore, BatchLocation } from '../../../replication/storage/log-s
 import type { ReadBounds } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/record-batch.ts'
-import { takeUpTo } from './offsets.ts'
+import { endOf, takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
 
@@ -178,12 +178,20 @@ export class ReplicaBatches {
   }
 
   /** Like `from`, or undefined if that needs the disk. */
-  inMemory(offset: number, { recordsMax, bytesMax }: ReadLimits): Batches | undefined {
+  inMemory(offset: number, limits: ReadLimits): Batches | undefined {
     if (offset < this.#owner.logStart) return undefined
-    return (
-      this.#tail.from(offset, recordsMax, bytesMax) ??
-      this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax)
-    )
+    const { recordsMax, bytesMax } = limits
+    const newest = this.#tail.from(offset, recordsMax, bytesMax)
+    if (newest !== undefined) return newest
+    const older = this.#shared.pages.from(this.#pageOwner, offset, recordsMax, bytesMax)
+    return older && this.#continuedInTail(older, offset, limits)
+  }
+
+  /** Without this, a read would stop at the end of the index, just before the newest records. */
+  #continuedInTail(older: Batches, offset: number, { recordsMax, bytesMax }: ReadLimits): Batches {
+    const last = older.at(-1)
+    const newer = last && this.#tail.from(endOf(last), recordsMax, bytesMax)
+    return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
   }
 
   /** At least one location, from the one that holds a committed offset. */
@@ -234,7 +242,7 @@ export class ReplicaBatches {
       pages.add(this.#pageOwner, batches, taken.at(-1))
       // A queue of loads would make every iteration of the event loop long.
       if (loads.places.used > 0) await pace?.(batches.reduce((sum, { byteLength }) => sum + byteLength, 0))
-      return taken
+      return this.#continuedInTail(taken, offset, limits)
     })
   }
 
