@@ -2576,7 +2576,9 @@ components:
           enum:
             - delete
             - none
-          description: "`none` turns retention off: only an explicit trim removes records."
+            - compact
+            - compact-delete
+          description: "`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records."
         onFull:
           type: string
           enum:
@@ -2835,7 +2837,9 @@ components:
           enum:
             - delete
             - none
-          description: "`none` turns retention off: only an explicit trim removes records."
+            - compact
+            - compact-delete
+          description: "`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records."
         onFull:
           type: string
           enum:

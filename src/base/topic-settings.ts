@@ -39,8 +39,8 @@ export const TOPIC_SETTINGS = {
     kind: 'word',
     level: 1,
     default: 'delete',
-    words: ['delete', 'none'],
-    doc: '`none` turns retention off: only an explicit trim removes records.',
+    words: ['delete', 'none', 'compact', 'compact-delete'],
+    doc: '`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.',
   },
   onFull: {
     kind: 'word',
@@ -115,6 +115,10 @@ export const TOPIC_SETTINGS = {
 } as const satisfies Record<string, TopicSetting>
 
 export type TopicConfig = ConfigOf<typeof TOPIC_SETTINGS>
+
+export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean {
+  return cleanup === 'compact' || cleanup === 'compact-delete'
+}
 
 export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)
 

@@ -3,7 +3,6 @@ import type { GroupId } from '../../base/ids.ts'
 import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
 import type { Topic } from '../../base/topic.ts'
 import { SynodError } from '../../base/errors.ts'
-import { endOf } from './batches/offsets.ts'
 import type { PartitionLog } from './partition-log.ts'
 import { offsetTrimmed } from '../../replication/errors.ts'
 
@@ -77,15 +76,15 @@ export class OwnWritesLog {
 
   async #readIncluding(end: number, call: ReadRequest): Promise<ReadResult> {
     const nearest = await this.#log.read({ ...call, waitMs: 0 })
-    const last = nearest.batches.at(-1)
+    const hasAdvanced = nearest.nextOffset > call.fromOffset
     // A page that is full before the replica's end would be no different at the leader.
-    const isFull = last !== undefined && endOf(last) < nearest.highWatermark
+    const isFull = hasAdvanced && nearest.nextOffset < nearest.highWatermark
     if (nearest.highWatermark >= end || isFull) return nearest
     try {
       return await this.#log.read({ ...call, freshness: including(end, call.freshness) })
     } catch (error) {
       // Committed records stay readable without a leader. The high watermark shows that more exist.
-      if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return nearest
+      if (hasAdvanced && error instanceof SynodError && error.code === 'replica-behind') return nearest
       throw error
     }
   }

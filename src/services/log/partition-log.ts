@@ -116,7 +116,7 @@ export class PartitionLog implements Log {
         isAnyReplica: true,
       }
       for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
-        if (read.batches.length > 0 && read.highWatermark >= needed) return read
+        if (read.nextOffset > fromOffset && read.highWatermark >= needed) return read
       throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
     }
   }

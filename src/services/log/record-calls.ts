@@ -5,7 +5,8 @@ import type { AppendReceipt, Freshness, ReadBounds, ReadResult, StartPosition } 
 import type { LogPlace } from './port/record.ts'
 import { notLeader, outOfRange, replicaDamaged } from '../../replication/errors.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
-import { batchBody, committedBatch, peekBatch } from './records/record-batch.ts'
+import { peekBatch } from './records/record-batch.ts'
+import { batchBody, committedBatch } from './records/committed-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
@@ -39,31 +40,33 @@ const APPEND: Codec<Append> = {
   },
 }
 
-/** Brokers of commit e0c1003c omit `isPartial`. */
+/** Brokers of commit e0c1003c omit the last two. They have no gaps. */
 type ReadHead = [
   logStart: number,
   highWatermark: number,
   batches: [baseOffset: number, size: number, place: LogPlace][],
   isPartial?: boolean,
+  nextOffset?: number,
 ]
 
 const READ_RESULT: Codec<ReadResult> = {
-  encode({ batches, logStart, highWatermark, isPartial = false }) {
+  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false }) {
     const bodies = batches.map(batchBody)
     const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
       baseOffset,
       bodies[index]!.length,
       { slot, ballot },
     ])
-    return [[logStart, highWatermark, sizes, isPartial], ...bodies]
+    return [[logStart, highWatermark, sizes, isPartial, nextOffset], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes, isPartial = false] = head as ReadHead
+    const [logStart, highWatermark, sizes, isPartial = false, next] = head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, place]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
-    return { batches, logStart, highWatermark, isPartial }
+    const nextOffset = next ?? batches.at(-1)?.endOffset ?? highWatermark
+    return { batches, nextOffset, logStart, highWatermark, isPartial }
   },
 }
 

@@ -2,7 +2,6 @@ import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
-import { recordIndex } from './batches/offsets.ts'
 import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
@@ -63,7 +62,7 @@ function counted(traffic: Traffic, { topic, fromOffset, recordsMax }: ReadReques
   let [records, bytes] = [0, 0]
   for (const batch of read.batches) {
     const { recordCount, byteLength } = batch
-    const wanted = Math.min(recordsMax - records, recordCount - Math.max(0, recordIndex(batch, fromOffset)))
+    const wanted = Math.min(recordsMax - records, recordCount - batch.indexAt(fromOffset))
     records += wanted
     bytes += (byteLength * wanted) / recordCount
   }

@@ -3,7 +3,6 @@ import type { Clock } from '../../base/time/clock.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
-import { endOf } from './batches/offsets.ts'
 import type { ReadBounds, ReadRequest, ReadResult } from './port/log.ts'
 
 /** How long one shared read waits at the leader. */
@@ -47,7 +46,7 @@ export class SharedWaits {
     // The shared read may be older and smaller than this one, which only a reader that keeps reading can accept.
     let result: ReadResult =
       isFollowing === true && freshness === undefined
-        ? { batches: [], logStart: 0, highWatermark: fromOffset }
+        ? { batches: [], nextOffset: fromOffset, logStart: 0, highWatermark: fromOffset }
         : await readNow()
     while (result.batches.length === 0 && leftMs() > 0) {
       try {
@@ -111,7 +110,7 @@ export class SharedWaits {
 function within({ fromOffset, recordsMax, bytesMax }: ReadBounds, result: ReadResult): ReadResult {
   let bytes = 0
   const last = result.batches.findIndex(
-    (batch) => (bytes += batch.byteLength) >= bytesMax || endOf(batch) - fromOffset >= recordsMax,
+    (batch) => (bytes += batch.byteLength) >= bytesMax || batch.endOffset - fromOffset >= recordsMax,
   )
   return last === -1 ? result : { ...result, batches: result.batches.slice(0, last + 1) }
 }

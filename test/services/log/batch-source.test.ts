@@ -9,7 +9,7 @@ import {
 } from '../../../src/services/log/batches/batch-source.ts'
 import { BATCH_OVERHEAD_BYTES } from '../../../src/services/log/batches/offsets.ts'
 import { PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
-import { committedBatch } from '../../../src/services/log/records/record-batch.ts'
+import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { batch, dataAt } from '../../replication/entries.ts'
 import { eventually } from '../../support/eventually.ts'
 

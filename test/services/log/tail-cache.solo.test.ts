@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { denseSpan } from '../../api/http/support/batches.ts'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -11,7 +12,7 @@ import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 const HELD_BYTES = 100 + BATCH_OVERHEAD_BYTES
 
 function batchAt(baseOffset: number, recordCount = 1, byteLength = 100): CommittedBatch {
-  return { baseOffset, recordCount, byteLength, appendedAtMs: 0, idempotency: undefined, records: [] }
+  return { ...denseSpan(baseOffset, recordCount), byteLength, records: [] }
 }
 
 /** One partition's part of the cache. By default the index has every batch. */

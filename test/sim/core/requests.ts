@@ -1,4 +1,5 @@
-import { decodeRecords, encodeBatch, peekBatch } from '../../../src/services/log/records/record-batch.ts'
+import { encodeBatch, peekBatch } from '../../../src/services/log/records/record-batch.ts'
+import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
 import type { GroupId } from '../../../src/base/ids.ts'
 import type { Idempotency } from '../../../src/services/log/port/record.ts'
@@ -35,6 +36,6 @@ export function encodeRequest(request: Request): Uint8Array {
 export function requestOf(entry: Entry): Omit<Request, 'group'> | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
   const { idempotency, recordCount } = peekBatch(entry.body)
-  const first = decodeRecords(entry.body, 0)[0]
+  const first = committedBatch(entry.body, 0).records[0]
   return { id: Number(new TextDecoder().decode(first?.value)), idempotency, recordCount }
 }

@@ -2837,10 +2837,10 @@ export interface components {
              */
             retentionBytes: number | null;
             /**
-             * @description `none` turns retention off: only an explicit trim removes records.
+             * @description `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
              * @enum {string}
              */
-            cleanup: "delete" | "none";
+            cleanup: "delete" | "none" | "compact" | "compact-delete";
             /**
              * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}
@@ -3011,10 +3011,10 @@ export interface components {
              */
             retentionBytes?: number | null;
             /**
-             * @description `none` turns retention off: only an explicit trim removes records.
+             * @description `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
              * @enum {string}
              */
-            cleanup?: "delete" | "none";
+            cleanup?: "delete" | "none" | "compact" | "compact-delete";
             /**
              * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}

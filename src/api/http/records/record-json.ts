@@ -32,9 +32,9 @@ export function batchLines(topicName: string, partition: number, batch: Committe
 /** Like `batchLines`, with each value's form and size instead of the value. Binary frames send values separately. */
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
-  const appendedAt = `,"appendedAt":"${timeText(batch.appendedAtMs)}"`
-  return batch.records.map((record) => {
-    const time = record.timestampMs === batch.appendedAtMs ? '' : appendedAt
+  return batch.records.map((record, index) => {
+    const atMs = batch.appendedAtMsOf(index)
+    const time = record.timestampMs === atMs ? '' : `,"appendedAt":"${timeText(atMs)}"`
     return lineOf(prefix, record, sizeMembers(record) + time + headerListMember(record))
   })
 }

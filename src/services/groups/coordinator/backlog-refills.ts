@@ -1,4 +1,3 @@
-import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { ignoreExpected } from './errors.ts'
@@ -65,8 +64,8 @@ async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog)
   for (let bytes = 0; to < end && offsets.length < wanted && bytes < READ_MAX.bytes;) {
     const batch = await host.log.batchAt(topic, partition, to)
     const hashes = keyHashes(batch)
-    for (const stop = Math.min(end, endOf(batch)); to < stop && offsets.length < wanted; to++)
-      if (hashes[recordIndex(batch, to)] === key) offsets.push(to)
+    for (const stop = Math.min(end, batch.endOffset); to < stop && offsets.length < wanted; to++)
+      if (hashes[batch.indexAt(to)] === key) offsets.push(to)
     bytes += batch.byteLength
   }
   return { to, offsets }

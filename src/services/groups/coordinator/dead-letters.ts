@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
-import { recordIndex } from '../../log/batches/offsets.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { ParkedRecord } from '../port/status.ts'
@@ -88,7 +87,7 @@ export class DeadLetters {
     const { host, shardId, signal } = this.#leadership
     const { partition, offset, attempts, reason, parkedAtMs } = parked
     const batch = await host.log.batchAt(source, partition, offset)
-    const record = batch.records[recordIndex(batch, offset)]!
+    const record = batch.records[batch.indexAt(offset)]!
     const added: RecordHeader[] = [
       ['synod-from', `${source.name}/${group.name}/${partition}@${offset}`],
       ['synod-attempts', String(attempts)],

@@ -2,7 +2,6 @@
 import { crc32 } from 'node:zlib'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommittedBatch } from '../../log/port/record.ts'
-import { endOf, recordIndex } from '../../log/batches/offsets.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, unreadCount } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
@@ -61,8 +60,8 @@ export async function withKeys(
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
       const batch = await host.log.batchAt(topic, log.partition, offset).catch(ignoreExpected)
       if (batch === undefined) break
-      hashes.push(...keyHashes(batch).slice(recordIndex(batch, offset), recordIndex(batch, end)))
-      offset = endOf(batch)
+      hashes.push(...keyHashes(batch).slice(batch.indexAt(offset), batch.indexAt(end)))
+      offset = batch.endOffset
       bytes += batch.byteLength
     }
     count -= hashes.length

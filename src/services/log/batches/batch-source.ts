@@ -6,8 +6,8 @@ import type { Entry } from '../../../consensus/paxos/state.ts'
 import type { LogStore, BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { ReadBounds } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import { committedBatch } from '../records/record-batch.ts'
-import { endOf, takeUpTo } from './offsets.ts'
+import { committedBatch } from '../records/committed-batch.ts'
+import { takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
 
@@ -190,7 +190,7 @@ export class ReplicaBatches {
   /** Without this, a read would stop at the end of the index, just before the newest records. */
   #continuedInTail(older: Batches, offset: number, { recordsMax, bytesMax }: ReadLimits): Batches {
     const last = older.at(-1)
-    const newer = last && this.#tail.from(endOf(last), recordsMax, bytesMax)
+    const newer = last && this.#tail.from(last.endOffset, recordsMax, bytesMax)
     return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
   }
 

@@ -1,36 +1,15 @@
-// Finds records by offset. A batch holds consecutive offsets, and begins where the previous one ends. The log and the
-// consumer groups rely on that only through this file.
+// Finds batches by offset.
 import { invariant } from '../../../base/invariant.ts'
-import type { CommittedBatch, StoredRecord } from '../port/record.ts'
-import { batchBody, decodeRecords } from '../records/record-batch.ts'
+import type { CommittedBatch } from '../port/record.ts'
 
 /** The memory of a batch in addition to its body. Without it, tiny batches would exceed a budget many times over. */
 export const BATCH_OVERHEAD_BYTES = 256
 
-type Span = Pick<CommittedBatch, 'baseOffset' | 'recordCount'>
 /** In offset order. Only the elements before index `first` may be undefined. */
 type Batches = readonly (CommittedBatch | undefined)[]
 
 export function heldBytesOf({ byteLength }: CommittedBatch): number {
   return byteLength + BATCH_OVERHEAD_BYTES
-}
-
-/** The offset after the batch's last record. */
-export function endOf({ baseOffset, recordCount }: Span): number {
-  return baseOffset + recordCount
-}
-
-/** The index in `batch.records` of the record at this offset. */
-export function recordIndex({ baseOffset }: Span, offset: number): number {
-  return offset - baseOffset
-}
-
-/**
- * The batch's records from offset `from` up to, but not including, offset `end`. It decodes only these: workers divide a batch
- * among all brokers, and `batch.records` would stay in memory at each until a full garbage collection.
- */
-export function recordsBetween(batch: CommittedBatch, from: number, end: number): readonly StoredRecord[] {
-  return decodeRecords(batchBody(batch), batch.baseOffset, from, end)
 }
 
 /** The index of the batch that holds `offset`, or -1. */
@@ -42,7 +21,7 @@ export function batchIndex(batches: Batches, first: number, offset: number): num
     const batch = batches[middle]
     invariant(batch !== undefined, 'The cached batches have no gaps.')
     if (offset < batch.baseOffset) high = middle - 1
-    else if (offset >= endOf(batch)) low = middle + 1
+    else if (offset >= batch.endOffset) low = middle + 1
     else return middle
   }
   return -1

@@ -1,6 +1,6 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import { batchIndex, endOf, heldBytesOf, takeUpTo } from './offsets.ts'
+import { batchIndex, heldBytesOf, takeUpTo } from './offsets.ts'
 
 /** Bounds the search for a page, and the number of the transport's buffers that small pages keep alive. */
 export const PAGES_MAX = 256
@@ -80,7 +80,7 @@ export class PageCache {
   /** Adds at least one batch. Their reader has taken them up to `lastTaken`. */
   add(owner: PageOwner, batches: readonly CommittedBatch[], lastTaken = batches.at(-1)): void {
     const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
-    const page = { owner, batches, start: batches[0]!.baseOffset, end: endOf(batches.at(-1)!), bytes }
+    const page = { owner, batches, start: batches[0]!.baseOffset, end: batches.at(-1)!.endOffset, bytes }
     const pages = this.#byOwner.get(owner) ?? []
     this.#byOwner.set(owner, pages)
     pages.push(page)

@@ -1,5 +1,5 @@
 import type { CommittedBatch } from '../port/record.ts'
-import { batchIndex, endOf, heldBytesOf, takeUpTo } from './offsets.ts'
+import { batchIndex, heldBytesOf, takeUpTo } from './offsets.ts'
 
 /** Bodies below this size are copied into shared slabs, which are freed in the order in which they were filled. */
 const SMALL_BYTES_MAX = 4 * 1024
@@ -38,7 +38,9 @@ export class Tail {
   }
 
   isIndexed(batch: CommittedBatch): boolean {
-    return endOf(batch) <= this.#knownIndexed || endOf(batch) <= (this.#knownIndexed = this.#indexedOffset())
+    return (
+      batch.endOffset <= this.#knownIndexed || batch.endOffset <= (this.#knownIndexed = this.#indexedOffset())
+    )
   }
 
   push(batch: CommittedBatch): void {

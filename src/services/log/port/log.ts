@@ -13,7 +13,7 @@ export interface Log {
    */
   append(request: AppendRequest): Promise<AppendReceipt>
   /**
-   * Returns committed batches, starting with the one that contains `fromOffset`.
+   * Returns committed batches, starting with the one that has the first record at or after `fromOffset`.
    * Errors: 'offset-trimmed' {logStart}, 'offset-out-of-range' {highWatermark}, 'topic-deleted', 'replica-behind',
    * 'replica-damaged', 'no-leader'.
    */
@@ -85,6 +85,11 @@ export interface ReadRequest extends ReadBounds {
 export interface ReadResult {
   /** The first batch may begin before `fromOffset`; the caller skips those records. */
   readonly batches: readonly CommittedBatch[]
+  /**
+   * Where the next read begins. `batches` has all records from `fromOffset` up to here, and other offsets in that range are
+   * gaps. So it can lie beyond the last batch, and a result without batches can still make progress.
+   */
+  readonly nextOffset: number
   readonly logStart: number
   readonly highWatermark: number
   /** The replica is not current, and no other could be asked. The log may go on far beyond `highWatermark`. */

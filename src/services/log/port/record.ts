@@ -39,12 +39,17 @@ export interface LogPlace {
 }
 
 /**
- * The committed records of one slot. While a batch is cached, all readers get the same object, so they can share its
- * encodings.
+ * Committed records of one partition, in the order of their offsets. There may be gaps between them. While a batch is cached,
+ * all readers get the same object, so they can share its encodings.
  */
 export interface CommittedBatch extends LogPlace {
+  /** The offset of the first record. */
   readonly baseOffset: number
+  /** The offset after the last record. */
+  readonly endOffset: number
+  /** At least 1. */
   readonly recordCount: number
+  /** The append time of the first record. */
   readonly appendedAtMs: number
   /** Bytes of the stored batch. */
   readonly byteLength: number
@@ -52,6 +57,10 @@ export interface CommittedBatch extends LogPlace {
   readonly idempotency: Idempotency | undefined
   /** Decoded on first use. */
   readonly records: readonly StoredRecord[]
+  /** The index of the first record at or after the offset, or `recordCount` if there is none. */
+  indexAt(offset: number): number
+  offsetOf(index: number): number
+  appendedAtMsOf(index: number): number
 }
 
 /** Makes a produce safe to retry (docs/protocol-leaders.md#deduplication). */

@@ -3,11 +3,10 @@ import { crc32 } from 'node:zlib'
 import { asBuffer, readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { CommittedBatch, Idempotency, LogPlace, RecordDraft, StoredRecord } from '../port/record.ts'
+import type { Idempotency, RecordDraft } from '../port/record.ts'
 import {
   checkRecordEncoding,
   hasHeaders,
-  readStoredRecord,
   readUint53,
   recordLength,
   requireForm,
@@ -29,12 +28,13 @@ const FINGERPRINT_BYTES = 32
  * | at | bytes      | what                                                                              |
  * |----|------------|-----------------------------------------------------------------------------------|
  * | 0  | 1          | version, 1                                                                         |
- * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps         |
+ * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps, 16 sparse |
  * | 2  | 8          | appendedAt, epoch milliseconds; written by the leader just before it proposes      |
  * | 10 | 2          | record count, 1..1000                                                              |
  * | 12 | 1 + n, 8, 8| producer: id, epoch, sequence of the first record                                  |
  * |    | 2 + n, 32  | or idempotency key, fingerprint of the request                                     |
  * |    | 8          | expected offset of the first record                                                |
+ * |    | 8 + 8 each | sparse, without other flags: the offset and append time of each record             |
  * |    | 4 each     | record lengths                                                                     |
  * |    |            | records (record-codec.ts)                                                          |
  */
@@ -44,6 +44,9 @@ const BY_KEY = 2
 const EXPECTS_OFFSET = 4
 /** Only together with `BY_PRODUCER`. Feature level 2. */
 const WITH_GAPS = 8
+/** Never proposed by a producer: such a batch holds copies of records that have offsets already. Feature level 3. */
+export const SPARSE = 16
+export const SPARSE_ROW_BYTES = 16
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
 const COUNT_AT = 10
@@ -183,10 +186,7 @@ export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
     'A joined batch is within the bounds.',
   )
   const body = Buffer.allocUnsafe(total)
-  body[0] = VERSION
-  body[1] = 0
-  setAppendedAt(body, 0)
-  let lengthsAt = writeU16(body, recordCount, COUNT_AT)
+  let lengthsAt = writeFixedHeader(body, 0, 0, recordCount)
   let at = lengthsAt + 4 * recordCount
   for (const source of sources) {
     invariant(isPlainBatch(source), 'Only plain batches are joined.')
@@ -195,6 +195,19 @@ export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
     at += source.copy(body, at, recordsAt)
   }
   return body
+}
+
+/** Returns the position after it. */
+export function writeFixedHeader(
+  body: Buffer,
+  flags: number,
+  appendedAtMs: number,
+  recordCount: number,
+): number {
+  body[0] = VERSION
+  body[1] = flags
+  setAppendedAt(body, appendedAtMs)
+  return writeU16(body, recordCount, COUNT_AT)
 }
 
 /** Writes the leader's time into an encoded batch, in place. Call it before computing the body's checksum. */
@@ -226,7 +239,10 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   )
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
   const flags = bytes[1]!
-  requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has invalid flags.')
+  requireForm(
+    flags === SPARSE || (!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH),
+    'A batch has invalid flags.',
+  )
   requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
   const recordCount = readU16(bytes, COUNT_AT)
@@ -234,7 +250,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
     recordCount >= 1 && recordCount <= RECORDS_PER_BATCH_MAX,
     'A batch has an invalid number of records.',
   )
-  let at = BATCH_FIXED_BYTES
+  let at = BATCH_FIXED_BYTES + (flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
   let idempotency: Idempotency | undefined
   if (flags & BY_PRODUCER) {
     const length = bytes[at]!
@@ -282,7 +298,7 @@ function checkLengths(bytes: Buffer, contentStart: number, recordCount: number):
 }
 
 /** Calls `visit` with the bounds of each record. `header` comes from `peekBatch` of the same body. */
-function eachRecord(
+export function eachRecord(
   bytes: Buffer,
   header: BatchHeader,
   visit: (start: number, end: number, index: number) => void,
@@ -322,79 +338,11 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
   return crc32((folded ?? bytes).subarray(header.contentStart))
 }
 
-/** The records from offset `from` up to `until`, by default all. Values are views into `body`. Throws `MalformedBatchError`. */
-export function decodeRecords(
-  body: Uint8Array,
-  baseOffset: number,
-  from = 0,
-  until = Infinity,
-): StoredRecord[] {
-  const bytes = asBuffer(body)
-  const header = peekBatch(bytes)
-  const records: StoredRecord[] = []
-  const { appendedAtMs } = header
-  eachRecord(bytes, header, (start, end, index) => {
-    const offset = baseOffset + index
-    if (offset >= from && offset < until)
-      records.push(readStoredRecord(bytes, { start, end, offset, appendedAtMs }))
-  })
-  return records
-}
-
-class StoredBatch implements CommittedBatch {
-  /** Accessed only through `batchBody`. */
-  readonly body: Buffer
-  readonly baseOffset: number
-  readonly recordCount: number
-  readonly appendedAtMs: number
-  readonly byteLength: number
-  readonly slot: number | undefined
-  readonly ballot: string | undefined
-  #records: WeakRef<readonly StoredRecord[]> | undefined
-
-  constructor(body: Buffer, baseOffset: number, place: LogPlace) {
-    this.body = body
-    this.slot = place.slot
-    this.ballot = place.ballot
-    this.baseOffset = baseOffset
-    this.byteLength = body.length
-    this.appendedAtMs = readUint53(body, APPENDED_AT)
-    this.recordCount = recordCountOf(body)
-  }
-
-  get idempotency(): Idempotency | undefined {
-    return peekBatch(this.body).idempotency
-  }
-
-  get records(): readonly StoredRecord[] {
-    const known = this.#records?.deref()
-    if (known !== undefined) return known
-    const records = decodeRecords(this.body, this.baseOffset)
-    this.#records = new WeakRef(records)
-    return records
-  }
-}
-
-/**
- * Wraps a batch that was applied at `baseOffset`. `records` decodes lazily and holds the result weakly: decoded records
- * can be many times larger than their bytes, and no cache accounts for them.
- * Throws `MalformedBatchError` if the fixed header is invalid.
- */
-export function committedBatch(body: Uint8Array, baseOffset: number, place: LogPlace = {}): CommittedBatch {
-  invariant(
-    Number.isSafeInteger(baseOffset) && baseOffset >= 0,
-    'An offset is a whole number from 0.',
-    baseOffset,
-  )
+/** Reads only the fixed header. Throws `MalformedBatchError` if that is invalid. */
+export function appendedAtOf(body: Buffer): number {
   requireForm(
     body.length >= BATCH_FIXED_BYTES && body[0] === VERSION,
     'A stored batch has an invalid header.',
   )
-  return new StoredBatch(asBuffer(body), baseOffset, place)
-}
-
-/** The bytes that were passed to `committedBatch`. Do not modify them. */
-export function batchBody(batch: CommittedBatch): Uint8Array {
-  invariant(batch instanceof StoredBatch, 'Only a batch that came from a log has a body.')
-  return batch.body
+  return readUint53(body, APPENDED_AT)
 }

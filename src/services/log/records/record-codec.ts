@@ -219,6 +219,18 @@ export function hasHeaders(bytes: Buffer, start: number): boolean {
   return (bytes[start]! & HAS_HEADERS) !== 0
 }
 
+/** The key of an encoded record, as a view. */
+export function keyOfRecord(record: Buffer): Buffer | undefined {
+  const flags = record[0]!
+  if ((flags & HAS_KEY) === 0) return undefined
+  const at = flags & HAS_TIMESTAMP ? 13 : 5
+  return record.subarray(at, at + readU32(record, at - 4))
+}
+
+export function isTombstoneRecord(record: Buffer): boolean {
+  return (record[0]! & FORM_MASK) === TOMBSTONE
+}
+
 function checkValueLength(flags: number, length: number): void {
   requireForm(length <= VALUE_BYTES_MAX, 'A value exceeds its limit.')
   requireForm((flags & FORM_MASK) !== TOMBSTONE || length === 0, 'A tombstone has a value.')

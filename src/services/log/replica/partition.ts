@@ -184,7 +184,8 @@ export class Partition implements HostedGroup {
         ? []
         : (this.#batches.inMemory(from, bounds) ??
           (await this.#unlessStopped(() => this.#readBatches(from, bounds))))
-    const read = { batches, logStart: this.logStart, highWatermark: this.highWatermark }
+    const nextOffset = batches.at(-1)?.endOffset ?? from
+    const read = { batches, nextOffset, logStart: this.logStart, highWatermark: this.highWatermark }
     return this.isCurrent ? read : { ...read, isPartial: true }
   }
 

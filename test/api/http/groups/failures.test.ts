@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { countedBatch } from '../support/batches.ts'
 import { test, type TestContext } from 'node:test'
 
 import { SynodError } from '../../../../src/base/errors.ts'
@@ -24,14 +25,7 @@ const record = {
   timestampMs: 0,
   headers: [],
 } as const
-const batch = {
-  baseOffset: 0,
-  recordCount: 1,
-  appendedAtMs: 0,
-  byteLength: 100,
-  idempotency: undefined,
-  records: [record],
-}
+const batch = countedBatch([record])
 const FETCHED: Fetched = {
   delivery: 'd',
   leaseMs: 30_000,

@@ -24,15 +24,26 @@ export function countedBatch(
 ): CommittedBatch & { readonly looks: () => number } {
   let looks = 0
   return {
-    baseOffset: records[0]?.offset ?? 0,
-    recordCount: records.length,
-    appendedAtMs: 1_700_000_000_000,
-    idempotency: undefined,
+    ...denseSpan(records[0]?.offset ?? 0, records.length, 1_700_000_000_000),
     byteLength: records.reduce((sum, record) => sum + record.value.byteLength + 32, 0),
     get records() {
       looks++
       return records
     },
     looks: () => looks,
+  }
+}
+
+/** The offsets and times of a batch without gaps. */
+export function denseSpan(baseOffset: number, recordCount: number, appendedAtMs = 0) {
+  return {
+    baseOffset,
+    endOffset: baseOffset + recordCount,
+    recordCount,
+    appendedAtMs,
+    idempotency: undefined,
+    indexAt: (offset: number) => Math.min(recordCount, Math.max(0, offset - baseOffset)),
+    offsetOf: (index: number) => baseOffset + index,
+    appendedAtMsOf: () => appendedAtMs,
   }
 }

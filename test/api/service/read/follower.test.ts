@@ -278,7 +278,7 @@ test('does not spin when reads come back empty without having waited', async (t)
     resolve: (topic, partition, position) => ports.log.resolve(topic, partition, position),
     read: (_request: ReadRequest) => {
       readCount++
-      return Promise.resolve({ batches: [], logStart: 0, highWatermark: 0 })
+      return Promise.resolve({ batches: [], nextOffset: 0, logStart: 0, highWatermark: 0 })
     },
   }
   const follower = follow({ log }, topic, { 0: 0 }, { timers })

@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
-import {
-  contentChecksum,
-  decodeRecords,
-  encodeBatch,
-  peekBatch,
-} from '../../../../src/services/log/records/record-batch.ts'
+import { contentChecksum, encodeBatch, peekBatch } from '../../../../src/services/log/records/record-batch.ts'
+import { committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'
 import type { Idempotency, RecordDraft } from '../../../../src/services/log/port/record.ts'
 import { dataAt, key, producer, record } from '../../../replication/entries.ts'
@@ -29,10 +25,10 @@ test('keys and header values decode to strings exactly if they are valid UTF-8',
     Buffer.of(0x61, 0xc3),
     Buffer.of(0xed, 0xa0, 0x80),
   ]) {
-    const [stored] = decodeRecords(
+    const [stored] = committedBatch(
       bodyOf({ key: Buffer.from(field), headers: [['Id', Buffer.from(field)]] }),
       0,
-    )
+    ).records
     assert.deepEqual([stored?.key, stored?.headers], [field, [['Id', field]]])
   }
 })
@@ -44,7 +40,7 @@ test('a retry is a duplicate even if the case of its header names has changed', 
     const retry = bodyOf({ key: 'Key', headers: [['A-Z', 'Text']] }, idempotency)
     assert.equal(machine.apply(dataAt(1, first)).kind, 'appended')
     assert.equal(machine.apply(dataAt(2, retry)).kind, 'duplicate')
-    assert.deepEqual(decodeRecords(retry, 0)[0]?.headers, [['A-Z', 'Text']])
+    assert.deepEqual(committedBatch(retry, 0).records[0]?.headers, [['A-Z', 'Text']])
     const header = peekBatch(first)
     assert.equal(contentChecksum(first, header), crc32(first.subarray(header.contentStart)), 'as at level 1')
   }

@@ -5,11 +5,11 @@ import { SynodError } from '../../../../src/base/errors.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { coalesceBatches, COALESCED_BYTES_MAX } from '../../../../src/services/log/records/coalesce.ts'
 import {
-  decodeRecords,
   peekBatch,
   RECORDS_PER_BATCH_MAX,
   setAppendedAt,
 } from '../../../../src/services/log/records/record-batch.ts'
+import { committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
 import { RecordMachine, type AppliedBatch } from '../../../../src/services/log/records/record-machine.ts'
 import type { Waiting } from '../../../../src/replication/replica/proposals.ts'
 import { batch, dataAt, key, producer, type BatchMaking } from '../../../replication/entries.ts'
@@ -43,7 +43,9 @@ function applyAll(values: readonly Waiting<AppliedBatch>[]): string[] {
     const result = machine.apply(entry)
     resolve({ result, slot: entry.slot })
     if (result.kind !== 'appended') return []
-    return decodeRecords(body, result.baseOffset).map(({ offset, value }) => `${offset} ${String(value)}`)
+    return committedBatch(body, result.baseOffset).records.map(
+      ({ offset, value }) => `${offset} ${String(value)}`,
+    )
   })
 }
 

@@ -9,11 +9,8 @@ import {
 import { SynodError } from '../../../../src/base/errors.ts'
 import {
   BATCH_BYTES_MAX,
-  batchBody,
   checkBatch,
-  committedBatch,
   contentChecksum,
-  decodeRecords,
   encodeBatch,
   IDEMPOTENCY_KEY_BYTES_MAX,
   peekBatch,
@@ -21,6 +18,7 @@ import {
   RECORDS_PER_BATCH_MAX,
   setAppendedAt,
 } from '../../../../src/services/log/records/record-batch.ts'
+import { batchBody, committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
 import {
   HEADER_NAME_BYTES_MAX,
   HEADER_VALUE_BYTES_MAX,
@@ -91,7 +89,7 @@ test('a batch comes back as it was encoded', () => {
         offset: baseOffset + index,
         timestampMs: each.timestampMs ?? made.appendedAtMs,
       }))
-      assert.deepEqual(plain(decodeRecords(body, baseOffset)), plain(expected))
+      assert.deepEqual(plain(committedBatch(body, baseOffset).records), plain(expected))
     }),
   )
 })
@@ -135,7 +133,7 @@ test('the layout of version 1 stays as it was written to disk', () => {
 
 test('values are views into the body, not copies', () => {
   const body = batch({ values: ['hello', 'world'] })
-  const [first, second] = decodeRecords(body, 0)
+  const [first, second] = committedBatch(body, 0).records
   body[body.indexOf('world')] = 'W'.charCodeAt(0)
   assert.equal(Buffer.from(first!.value).toString(), 'hello')
   assert.equal(Buffer.from(second!.value).toString(), 'World')
@@ -148,7 +146,7 @@ test('a body inside a larger array is read at its position', () => {
   const view = frame.subarray(13, 13 + body.length)
   setAppendedAt(view, 77)
   assert.equal(peekBatch(view).appendedAtMs, 77)
-  assert.equal(Buffer.from(decodeRecords(view, 0)[0]!.value).toString(), 'hello')
+  assert.equal(Buffer.from(committedBatch(view, 0).records[0]!.value).toString(), 'hello')
   assert.deepEqual(
     [...frame.subarray(0, 13), ...frame.subarray(13 + body.length)],
     Array.from({ length: 20 }, () => 7),
@@ -201,7 +199,7 @@ test('changed or random bytes are rejected as malformed or give a readable batch
     fc.property(fc.oneof(changed, random), (body) => {
       try {
         const header = checkBatch(body)
-        assert.equal(decodeRecords(body, 0).length, header.recordCount)
+        assert.equal(committedBatch(body, 0).records.length, header.recordCount)
       } catch (error) {
         assert.ok(error instanceof MalformedBatchError, String(error))
       }

@@ -1,0 +1,160 @@
+import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { CommittedBatch, Idempotency, LogPlace, StoredRecord } from '../port/record.ts'
+import {
+  appendedAtOf,
+  BATCH_FIXED_BYTES,
+  eachRecord,
+  peekBatch,
+  recordCountOf,
+  RECORDS_PER_BATCH_MAX,
+  SPARSE,
+  SPARSE_ROW_BYTES,
+  writeFixedHeader,
+} from './record-batch.ts'
+import { readStoredRecord, readUint53, writeInt53 } from './record-codec.ts'
+
+/** The records of one append: consecutive offsets, and one time. */
+class DenseBatch implements CommittedBatch {
+  /** Accessed only through `batchBody`. */
+  readonly body: Buffer
+  readonly baseOffset: number
+  readonly recordCount: number
+  readonly appendedAtMs: number
+  readonly byteLength: number
+  readonly slot: number | undefined
+  readonly ballot: string | undefined
+  #records: WeakRef<readonly StoredRecord[]> | undefined
+
+  constructor(body: Buffer, baseOffset: number, place: LogPlace) {
+    this.body = body
+    this.slot = place.slot
+    this.ballot = place.ballot
+    this.baseOffset = baseOffset
+    this.byteLength = body.length
+    this.appendedAtMs = appendedAtOf(body)
+    this.recordCount = recordCountOf(body)
+  }
+
+  get endOffset(): number {
+    return this.baseOffset + this.recordCount
+  }
+
+  get idempotency(): Idempotency | undefined {
+    return peekBatch(this.body).idempotency
+  }
+
+  get records(): readonly StoredRecord[] {
+    const known = this.#records?.deref()
+    if (known !== undefined) return known
+    const records = recordsBetween(this, 0, Infinity)
+    this.#records = new WeakRef(records)
+    return records
+  }
+
+  indexAt(offset: number): number {
+    return Math.min(this.recordCount, Math.max(0, offset - this.baseOffset))
+  }
+
+  offsetOf(index: number): number {
+    return this.baseOffset + index
+  }
+
+  appendedAtMsOf(_index: number): number {
+    return this.appendedAtMs
+  }
+}
+
+/** Copies of some records of a partition, each with its own offset and time. */
+class SparseBatch extends DenseBatch {
+  override get endOffset(): number {
+    return this.offsetOf(this.recordCount - 1) + 1
+  }
+
+  override indexAt(offset: number): number {
+    let [low, high] = [0, this.recordCount]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      if (this.offsetOf(middle) < offset) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  override offsetOf(index: number): number {
+    return readUint53(this.body, BATCH_FIXED_BYTES + index * SPARSE_ROW_BYTES)
+  }
+
+  override appendedAtMsOf(index: number): number {
+    return readUint53(this.body, BATCH_FIXED_BYTES + index * SPARSE_ROW_BYTES + 8)
+  }
+}
+
+/**
+ * Wraps a batch whose first record has `baseOffset`. `records` decodes lazily and holds the result weakly: decoded records
+ * can be many times larger than their bytes, and no cache accounts for them.
+ * Throws `MalformedBatchError` if the fixed header is invalid.
+ */
+export function committedBatch(body: Uint8Array, baseOffset: number, place: LogPlace = {}): CommittedBatch {
+  invariant(
+    Number.isSafeInteger(baseOffset) && baseOffset >= 0,
+    'An offset is a whole number from 0.',
+    baseOffset,
+  )
+  return new (body[1] === SPARSE ? SparseBatch : DenseBatch)(asBuffer(body), baseOffset, place)
+}
+
+/** The bytes that were passed to `committedBatch`. Do not modify them. */
+export function batchBody(batch: CommittedBatch): Buffer {
+  invariant(batch instanceof DenseBatch, 'Only a batch that came from a log has a body.')
+  return batch.body
+}
+
+/**
+ * The records from offset `from` up to, but not including, offset `end`. It decodes only these, and keeps nothing. Values are views
+ * into the batch. Throws `MalformedBatchError`.
+ */
+export function recordsBetween(batch: CommittedBatch, from: number, end: number): StoredRecord[] {
+  const body = batchBody(batch)
+  const [first, last] = [batch.indexAt(from), batch.indexAt(end)]
+  const records: StoredRecord[] = []
+  eachRecord(body, peekBatch(body), (start, recordEnd, index) => {
+    if (index < first || index >= last) return
+    const [offset, appendedAtMs] = [batch.offsetOf(index), batch.appendedAtMsOf(index)]
+    records.push(readStoredRecord(body, { start, end: recordEnd, offset, appendedAtMs }))
+  })
+  return records
+}
+
+/** A record in its stored form. `record-codec.ts` reads its fields without decoding the rest. */
+export interface EncodedRecord {
+  readonly offset: number
+  readonly appendedAtMs: number
+  /** A view into its batch. */
+  readonly bytes: Buffer
+}
+
+/** All records of the batch, in order. Throws `MalformedBatchError`. */
+export function encodedRecords(batch: CommittedBatch): EncodedRecord[] {
+  const body = batchBody(batch)
+  const records: EncodedRecord[] = []
+  eachRecord(body, peekBatch(body), (start, end, index) => {
+    const bytes = body.subarray(start, end)
+    records.push({ offset: batch.offsetOf(index), appendedAtMs: batch.appendedAtMsOf(index), bytes })
+  })
+  return records
+}
+
+/** Copies 1 to `RECORDS_PER_BATCH_MAX` records, in the order of their offsets, into a batch that may have gaps. */
+export function sparseBatch(records: readonly EncodedRecord[]): CommittedBatch {
+  const [first] = records
+  invariant(first !== undefined && records.length <= RECORDS_PER_BATCH_MAX, 'A batch is within the bounds.')
+  const headerBytes = BATCH_FIXED_BYTES + records.length * (SPARSE_ROW_BYTES + 4)
+  const body = Buffer.allocUnsafe(records.reduce((sum, { bytes }) => sum + bytes.length, headerBytes))
+  let at = writeFixedHeader(body, SPARSE, first.appendedAtMs, records.length)
+  for (const { offset, appendedAtMs } of records)
+    at = writeInt53(body, appendedAtMs, writeInt53(body, offset, at))
+  for (const { bytes } of records) at = writeU32(body, bytes.length, at)
+  for (const { bytes } of records) at += bytes.copy(body, at)
+  return new SparseBatch(body, first.offset, {})
+}
