@@ -1026,6 +1026,7 @@ components:
         - topic-not-found
         - partition-not-found
         - not-found
+        - record-removed
         - offset-trimmed
         - topic-deleted
         - method-not-allowed
@@ -1909,7 +1910,7 @@ components:
         - epoch
         - records
       additionalProperties: false
-      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match.
     ReleaseFrame:
       type: object
       properties:

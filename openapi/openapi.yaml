@@ -43,7 +43,7 @@ components:
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `group-not-found`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `group-not-found`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
@@ -173,6 +173,7 @@ components:
         - topic-not-found
         - partition-not-found
         - not-found
+        - record-removed
         - offset-trimmed
         - topic-deleted
         - method-not-allowed
@@ -1024,7 +1025,7 @@ components:
         - epoch
         - records
       additionalProperties: false
-      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match.
     SessionRecord:
       type: object
       properties:
@@ -7375,6 +7376,7 @@ paths:
         - topic-not-found
         - topic-deleted
         - partition-not-found
+        - record-removed
         - offset-trimmed
         - offset-out-of-range
         - no-leader

@@ -112,6 +112,11 @@ export const ERRORS = {
     cause: 'The path, broker or operation does not exist.',
     hint: 'See /docs/api or /openapi.yaml for all endpoints. Topics are under /v1/topics.',
   }),
+  'record-removed': permanent({
+    title: 'The record at this offset was removed',
+    cause: 'Compaction has replaced it with a later record of its key, or its key was erased.',
+    hint: 'Read a page from this offset. It begins at the next record.',
+  }),
   'offset-trimmed': permanent({
     title: 'The records at this offset were trimmed',
     cause:

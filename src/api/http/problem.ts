@@ -20,6 +20,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'topic-not-found': 404,
   'partition-not-found': 404,
   'not-found': 404,
+  'record-removed': 404,
   'group-not-found': 404,
   'method-not-allowed': 405,
   'not-acceptable': 406,

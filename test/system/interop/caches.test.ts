@@ -34,7 +34,7 @@ describe('caches and proxies', () => {
     const cursor = String((await send('GET', `${records}?limit=1`)).json['cursor'])
     assert.equal(await policyOf(`${records}/0`), 'no-cache')
     assert.equal(await policyOf(`${records}?from=1&until=2`), 'no-cache')
-    assert.equal(await policyOf(`${records}?from=cursor:${cursor}&until=2`), 'max-age=31536000, immutable')
+    assert.equal(await policyOf(`${records}?from=cursor:${cursor}&until=2`), 'max-age=3600, immutable')
   })
 
   test('no ETag outlives its topic', async () => {

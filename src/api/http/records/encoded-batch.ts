@@ -1,7 +1,7 @@
 import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { batchLines } from './record-json.ts'
-import type { Chunk } from '../../service/read/follower.ts'
+import type { Chunk, OffsetRange } from '../../service/read/chunk.ts'
 
 /** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
 export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
@@ -75,23 +75,24 @@ export function encodedOnce(
   return encoded
 }
 
-/** The bytes of the records from `fromOffset` on, without copying. */
-export function encodedFrom(batch: CommittedBatch, encoded: EncodedBatch, fromOffset: number): Buffer {
-  const index = fromOffset - batch.baseOffset
-  if (index <= 0) return encoded.bytes
-  invariant(index < batch.recordCount, 'A batch that is sent holds a record that is wanted.')
-  return encoded.bytes.subarray(encoded.starts[index])
+/** The bytes of the batch's records in the range, without copying. */
+export function encodedPart(
+  batch: CommittedBatch,
+  { bytes, starts }: EncodedBatch,
+  range: OffsetRange,
+): Buffer {
+  const begin = batch.indexAt(range.fromOffset)
+  const end = batch.indexAt(range.nextOffset)
+  if (begin === 0 && end === batch.recordCount) return bytes
+  return bytes.subarray(starts[begin] ?? bytes.length, starts[end] ?? bytes.length)
 }
 
-/** The records from `fromOffset` on as NDJSON. */
-export function ndjsonFrom(
-  topicName: string,
-  partition: number,
-  batch: CommittedBatch,
-  fromOffset: number,
-): Buffer {
-  const encoded = encodedOnce(batch, 'lines', () => encodeLines(batchLines(topicName, partition, batch)))
-  return encodedFrom(batch, encoded, fromOffset)
+/** The records that a batch contributes to the chunk, as NDJSON. */
+export function ndjsonOf(topicName: string, chunk: Chunk, batch: CommittedBatch): Buffer {
+  const encoded = encodedOnce(batch, 'lines', () =>
+    encodeLines(batchLines(topicName, chunk.partition, batch)),
+  )
+  return encodedPart(batch, encoded, chunk)
 }
 
 /** Ends each line with `terminator`. */
@@ -116,10 +117,18 @@ interface Latest {
 }
 
 const latestEncodings = new WeakMap<CommittedBatch, Map<ChunkForm, Latest>>()
+const batchIds = new WeakMap<CommittedBatch, number>()
+let lastBatchId = 0
+
+/** Stands for a batch without keeping it in memory. */
+function idOf(batch: CommittedBatch): number {
+  if (!batchIds.has(batch)) batchIds.set(batch, ++lastBatchId)
+  return batchIds.get(batch)!
+}
 
 /**
  * Caches the latest encoding of a chunk, because subscribers at the tail all request the same one. The bytes must
- * depend only on the first batch, the chunk's offsets and `variant`. They are shared: do not modify them.
+ * depend only on the chunk's batches and offsets, and on `variant`. They are shared: do not modify them.
  */
 export function cachedEncoding(
   chunk: Chunk,
@@ -129,7 +138,9 @@ export function cachedEncoding(
 ): readonly Buffer[] {
   const [first] = chunk.batches
   if (first === undefined) return encode()
-  const key = `${chunk.fromOffset} ${chunk.nextOffset} ${variant}`
+  let key = `${chunk.fromOffset} ${chunk.nextOffset} ${variant}`
+  // Readers with different selections can share their first batch and their offsets, and yet get different records.
+  for (let index = 1; index < chunk.batches.length; index++) key += ` ${idOf(chunk.batches[index]!)}`
   let forms = latestEncodings.get(first)
   const known = forms?.get(form)
   if (known?.key === key) return known.pieces

@@ -47,7 +47,8 @@ import { mayRunAsCode } from '../server/cors.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { redirected, reserveUntilSent, sendJson, sendResponse } from '../server/response.ts'
 
-const YEAR_S = 31_536_000
+/** A cache may go on serving records for this long after they were trimmed or erased. */
+const CACHED_S = 3_600
 /** Increment this when the representation of records changes, to invalidate cached responses. */
 const FORMAT_VERSION = 2
 
@@ -137,7 +138,12 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       )
       const { isImmutable, highWatermark } = page
       const caching = isImmutable
-        ? cachingOf(exchange, target.topic, page, isCursor(from) || isCursor(until))
+        ? cachingOf(
+            exchange,
+            target.topic,
+            { ...page, count: page.items.length },
+            isCursor(from) || isCursor(until),
+          )
         : {}
       if (sentNotModified(exchange, headers['if-none-match'], caching)) return
       // A strong ETag promises identical bytes, so such a page omits what changes.
@@ -223,6 +229,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       },
       problems: [
         ...PARTITION_MISSING,
+        'record-removed',
         'offset-trimmed',
         'offset-out-of-range',
         'no-leader',
@@ -248,7 +255,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
         sent['Content-Type'] = 'text/plain; charset=utf-8'
       if (batch.slot !== undefined)
         Object.assign(sent, { 'Record-Slot': String(batch.slot), 'Record-Ballot': batch.ballot })
-      const range = { partition, fromOffset: offset, nextOffset: offset + 1 }
+      const range = { partition, fromOffset: offset, nextOffset: offset + 1, count: 1 }
       const status = record.form === 'tombstone' ? 204 : 200
       if (status === 200) Object.assign(sent, cachingOf(exchange, target.topic, range, false))
       if (sentNotModified(exchange, headers['if-none-match'], sent)) return ALREADY_SENT
@@ -291,7 +298,7 @@ function sendPage(
 
 /**
  * Allows caching a range of committed records: without revalidation if the URL has a cursor, which contains the topic id, because
- * a name alone can be reused by a new topic. Caches may still serve the records after a trim.
+ * a name alone can be reused by a new topic.
  */
 function cachingOf(
   { ports, principal }: Exchange,
@@ -300,13 +307,16 @@ function cachingOf(
     partition,
     fromOffset,
     nextOffset,
-  }: Pick<PartitionPage<string>, 'partition' | 'fromOffset' | 'nextOffset'>,
+    count,
+  }: Pick<PartitionPage<string>, 'partition' | 'fromOffset' | 'nextOffset'> & { readonly count: number },
   namesTopicId: boolean,
 ): OutgoingHttpHeaders {
-  const freshness = namesTopicId ? `max-age=${YEAR_S}, immutable` : 'no-cache'
+  const freshness = namesTopicId ? `max-age=${CACHED_S}, immutable` : 'no-cache'
+  // A range can only lose records, so their number tells its versions apart.
+  const gaps = count === nextOffset - fromOffset ? '' : `-${count}`
   return {
     // Topic ids repeat in a new cluster, which often has the address of the old one.
-    ETag: `"${FORMAT_VERSION}-${ports.cluster.clusterId}-${topic.id}-${partition}-${fromOffset}-${nextOffset}"`,
+    ETag: `"${FORMAT_VERSION}-${ports.cluster.clusterId}-${topic.id}-${partition}-${fromOffset}-${nextOffset}${gaps}"`,
     // Records that need credentials are not stored, because a browser would keep them on its disk after a logout.
     'Cache-Control': principal.id === ANONYMOUS ? freshness : 'no-store',
     // Cross-origin responses have additional headers.

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { jsonLine } from '../../../base/json-line.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
-import { recordsOf, type Chunk } from '../../service/read/follower.ts'
+import { recordsOf, type Chunk } from '../../service/read/chunk.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
 import { fromCursor } from '../../service/read/start-position.ts'
 import {
@@ -28,7 +28,7 @@ import {
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, READ_CODES, redirectResponse, textResponse } from '../api/responses.ts'
 import type { Problem } from '../problem.ts'
-import { ndjsonFrom } from '../records/encoded-batch.ts'
+import { ndjsonOf } from '../records/encoded-batch.ts'
 import { recordJson } from '../records/record-json.ts'
 import type { Exchange } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
@@ -167,8 +167,8 @@ const NDJSON: StreamFormat = {
   type: 'application/x-ndjson',
   chunkBytesMax: 256 * 1024,
   heartbeat: '\n',
-  *pieces({ topic }, { partition, batches, fromOffset }) {
-    for (const batch of batches) yield ndjsonFrom(topic.name, partition, batch, fromOffset)
+  *pieces({ topic }, chunk) {
+    for (const batch of chunk.batches) yield ndjsonOf(topic.name, chunk, batch)
   },
   fail: ({ outgoing, options }, problem) => abortWithProblem(outgoing, problem, options),
 }
@@ -187,10 +187,16 @@ const EVENTS: StreamFormat = {
   },
   *pieces(subscription, chunk) {
     const { partition } = chunk
-    for (const record of recordsOf(chunk)) {
-      subscription.advance(partition, record.offset, record.offset + 1)
+    const records = recordsOf(chunk)
+    let position = chunk.fromOffset
+    for (const [index, record] of records.entries()) {
+      subscription.advance(partition, position, (position = records[index + 1]?.offset ?? chunk.nextOffset))
       yield `id: ${subscription.cursor}\ndata: ${recordJson(subscription.topic.name, partition, record)}\n\n`
     }
+    if (records.length > 0) return
+    // An EventSource remembers an id without data, and reports no event.
+    subscription.advance(partition, position, chunk.nextOffset)
+    yield `id: ${subscription.cursor}\n\n`
   },
   fail: ({ outgoing }, problem) => outgoing.end(problemEvent(problem)),
 }
@@ -249,7 +255,7 @@ async function streamRecords(
       }
       if (chunk === undefined) break
       await writeChunk(exchange, chunk, format.pieces(subscription, chunk), isOver)
-      heartbeat.start()
+      if (chunk.batches.length > 0) heartbeat.start()
     }
     ended.throwIfAborted()
     outgoing.end()

@@ -1,7 +1,7 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
-import { recordsOf, type Chunk } from '../../service/read/follower.ts'
-import { cachedEncoding, encodedFrom, encodedOnce, type EncodedBatch } from '../records/encoded-batch.ts'
+import { recordsOf, type Chunk } from '../../service/read/chunk.ts'
+import { cachedEncoding, encodedOnce, encodedPart, type EncodedBatch } from '../records/encoded-batch.ts'
 import { batchLines, recordJson, recordReferenceJson, withMembers } from '../records/record-json.ts'
 import { SERVER_FRAME_BYTES_MAX } from './socket/frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './socket/frame.ts'
@@ -17,11 +17,12 @@ export type FrameStyle =
 
 /** Encodes a chunk as complete frames, in offset order. Subscribers share the buffers: do not modify them. */
 export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle): readonly Buffer[] {
+  if (chunk.batches.length === 0) return []
   switch (style.kind) {
     case 'records': {
       const { bytesMax = Infinity } = style
       const shared = chunk.batches.map((batch) =>
-        encodedFrom(batch, recordFrames(topicName, chunk, batch), chunk.fromOffset),
+        encodedPart(batch, recordFrames(topicName, chunk, batch), chunk),
       )
       if (shared.every((frames) => frames.length <= bytesMax)) return shared
       return cachedEncoding(chunk, 'boundedRecords', String(bytesMax), () => [
@@ -29,7 +30,7 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
       ])
     }
     case 'values':
-      return chunk.batches.map((batch) => encodedFrom(batch, valueFrames(batch), chunk.fromOffset))
+      return chunk.batches.map((batch) => encodedPart(batch, valueFrames(batch), chunk))
     case 'arrays': {
       const { batchMax, bytesMax = SERVER_FRAME_BYTES_MAX } = style
       return cachedEncoding(chunk, 'arrays', `${batchMax} ${bytesMax}`, () => [

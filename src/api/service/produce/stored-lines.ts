@@ -47,7 +47,7 @@ export class StoredLines {
   }
 
   /**
-   * Returns the record, or undefined if it has been trimmed. `seq` must be stored, and must not decrease between calls.
+   * Returns the record, or undefined if it has been trimmed, or if compaction has taken it out of its batch. `seq` must be stored, and must not decrease between calls.
    * Errors: those of `Log.read`, after retrying for `retryForMs`.
    */
   async find(seq: number): Promise<StoredRecord | undefined> {
@@ -78,38 +78,41 @@ export class StoredLines {
       endOffset = fromOffset
     }
     this.#page = []
-    if (found !== undefined) this.#nextOffset = found.batch.baseOffset + found.batch.recordCount
+    if (found !== undefined) this.#nextOffset = found.batch.endOffset
     return found
   }
 
   async #best(seq: number, fromOffset: number, endOffset: number): Promise<OwnBatch | undefined> {
     let best: OwnBatch | undefined
     for (let offset = fromOffset; offset < endOffset;) {
-      const batches = await this.#read(offset)
-      if (batches.length === 0) break
+      const { batches, nextOffset } = await this.#read(offset)
+      if (nextOffset <= offset) break
       for (const batch of batches) {
         const own = this.#ownOf(batch)
         if (own !== undefined && (best === undefined || own.firstSeq <= seq)) best = own
-        offset = batch.baseOffset + batch.recordCount
       }
+      offset = nextOffset
     }
     return best
   }
 
   async #following(): Promise<OwnBatch | undefined> {
     for (;;) {
-      if (this.#page.length === 0) this.#page = await this.#read(this.#nextOffset)
+      while (this.#page.length === 0) {
+        const { batches, nextOffset } = await this.#read(this.#nextOffset)
+        if (nextOffset <= this.#nextOffset) return undefined
+        this.#page = batches
+        this.#nextOffset = nextOffset
+      }
       const [batch, ...rest] = this.#page
-      if (batch === undefined) return undefined
       this.#page = rest
-      this.#nextOffset = batch.baseOffset + batch.recordCount
-      const own = this.#ownOf(batch)
+      const own = this.#ownOf(batch!)
       if (own !== undefined) return own
     }
   }
 
   /** Reads from the offset, or from the log start if the offset has been trimmed. */
-  async #read(fromOffset: number): Promise<readonly CommittedBatch[]> {
+  async #read(fromOffset: number): Promise<ReadResult> {
     const { log, topic, partition } = this.#parts
     const read = (offset: number): Promise<ReadResult> =>
       this.#retrying(() =>
@@ -125,9 +128,9 @@ export class StoredLines {
         }),
       )
     try {
-      return (await read(fromOffset)).batches
+      return await read(fromOffset)
     } catch (error) {
-      return (await read(offsetAfterTrim(error, fromOffset))).batches
+      return read(offsetAfterTrim(error, fromOffset))
     }
   }
 

@@ -3,10 +3,13 @@ import type { Claim } from '../../../base/pools/pool.ts'
 import type { ConnectionAccount } from '../resources/connection-account.ts'
 import type { Log, ReadResult } from '../../../services/log/port/log.ts'
 import type { Topics } from '../../../services/metadata/port/topics.ts'
-import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
+import type { CommittedBatch } from '../../../services/log/port/record.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
+import type { Meter } from '../../../services/access/limits/meter.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isTransient, SynodError } from '../../../base/errors.ts'
+import { firstRecords, type Chunk } from './chunk.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { retryDelayMs } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
@@ -18,6 +21,8 @@ const EARLY_MS = 1_000
 /** Concurrent reads of partitions that are behind. */
 const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
+/** After scanning this much without a match, a reader pays for it and learns its new position. */
+const SCAN_BYTES_MAX = 4 * 1024 * 1024
 /** A reader's place covers a chunk of this size, so that a live record costs no bookkeeping. */
 const FREE_CHUNK_BYTES = 2_048
 
@@ -30,30 +35,14 @@ export interface FollowOptions {
   readonly bytesMax: number
   /** Limits the next chunk, even inside a batch, so that the partitions take shorter turns. */
   readonly turnRecords?: (() => number) | undefined
+  readonly selection?: Selection | undefined
+  /** Scans pause while the caller is over its read limit. They may send nothing, so no socket would slow them. */
+  readonly meter?: Pick<Meter, 'payOff'> | undefined
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number | undefined
   /** Reports new partitions. If undefined, only the initial partitions are read. */
   readonly topics: Pick<Topics, 'watch'> | undefined
-}
-
-/** The records of one partition from `fromOffset` (inclusive) to `nextOffset` (exclusive). */
-export interface Chunk {
-  readonly partition: number
-  readonly batches: readonly CommittedBatch[]
-  readonly fromOffset: number
-  readonly nextOffset: number
-  readonly byteLength: number
-}
-
-/** The records of a chunk, which may begin and end inside a batch. */
-export function recordsOf(chunk: Chunk): readonly StoredRecord[] {
-  const { fromOffset, nextOffset } = chunk
-  return chunk.batches.flatMap(({ baseOffset, recordCount, records }) =>
-    baseOffset >= nextOffset || baseOffset + recordCount <= fromOffset
-      ? []
-      : records.slice(Math.max(0, fromOffset - baseOffset), nextOffset - baseOffset),
-  )
 }
 
 /** A reader's cursor in one partition. */
@@ -73,7 +62,7 @@ interface Ready {
 
 /**
  * Reads partitions of a topic for one consumer. Reads start only when `next` is called, so a slow consumer does not
- * accumulate records. Within a partition, no offset is skipped or repeated. There is no order between partitions.
+ * accumulate records. Within a partition, no record is skipped or repeated. There is no order between partitions.
  * Transient errors are retried until no partition has been readable for `retryForMs`. `next` throws all other errors.
  */
 export class TopicFollower {
@@ -199,7 +188,7 @@ export class TopicFollower {
     if (ready === undefined) return undefined
     const { cursor, chunk } = ready
     invariant(chunk.fromOffset === cursor.nextOffset, 'A chunk begins where the one before ended.')
-    invariant(chunk.nextOffset > chunk.fromOffset, 'A chunk holds records.')
+    invariant(chunk.nextOffset > chunk.fromOffset, 'A chunk moves the reader on.')
     this.#readyBytes -= chunk.byteLength
     cursor.nextOffset = chunk.nextOffset
     if (cursor.nextOffset >= cursor.endOffset) this.#openCount--
@@ -231,6 +220,9 @@ export class TopicFollower {
       const isFirst = !waits && !this.#highWatermarks.has(cursor.partition)
       const turn = isFirst ? READER_SCHEDULER.enter(PARTITION_BYTES, this.#options.account.turn) : undefined
       if (turn !== undefined) await turn
+      const { selection, meter } = this.#options
+      const debt = selection && meter?.payOff('readBytesPerSecond', () => !this.#isStopped)
+      if (debt !== undefined) await debt
       if (this.#isStopped) return
       const result = await this.#log.read({
         topic: this.#topic,
@@ -241,6 +233,7 @@ export class TopicFollower {
         waitMs: waits ? WAIT_MS : 0,
         signal: this.#abort.signal,
         isFollowing: this.#options.ends === undefined,
+        ...(selection && { selection, scanBytesMax: SCAN_BYTES_MAX }),
       })
       if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
     } catch (error) {
@@ -256,7 +249,7 @@ export class TopicFollower {
     result: ReadResult,
     how: { readonly waits: boolean; readonly startedAtMs: number; readonly turnRecords: number },
   ): void {
-    const chunk = chunkFrom(cursor, result.batches, how.turnRecords)
+    const chunk = chunkFrom(cursor, result, how.turnRecords)
     if (chunk === undefined && result.isLeaderless === true && this.#options.retryForMs !== undefined) {
       this.#onError(cursor, noLeader(cursor.partition))
       return
@@ -337,30 +330,18 @@ function noLeader(partition: number): SynodError {
   return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
 }
 
-/** The records at or after the cursor. A high watermark is never inside a batch, so only `recordsMax` cuts the last one. */
-function chunkFrom(
-  cursor: ReadCursor,
-  batches: readonly CommittedBatch[],
-  recordsMax: number,
-): Chunk | undefined {
-  let nextOffset = cursor.nextOffset
+/** What the read covers between the cursor and its end. Undefined if that is nothing. */
+function chunkFrom(cursor: ReadCursor, result: ReadResult, recordsMax: number): Chunk | undefined {
+  const { partition, nextOffset: fromOffset } = cursor
+  const nextOffset = Math.min(result.nextOffset, cursor.endOffset)
+  if (nextOffset <= fromOffset) return undefined
   let byteLength = 0
-  const wanted: CommittedBatch[] = []
-  for (const batch of batches) {
-    const batchEnd = batch.baseOffset + batch.recordCount
-    if (batchEnd <= nextOffset) continue
-    if (batch.baseOffset >= cursor.endOffset) break
-    invariant(batch.baseOffset <= nextOffset, 'A read continues where the last one ended.', nextOffset)
-    wanted.push(batch)
-    nextOffset = batchEnd
+  const batches: CommittedBatch[] = []
+  for (const batch of result.batches) {
+    if (batch.endOffset <= fromOffset || batch.baseOffset >= nextOffset) continue
+    batches.push(batch)
     byteLength += batch.byteLength
   }
-  if (wanted.length === 0) return undefined
-  return {
-    partition: cursor.partition,
-    batches: wanted,
-    fromOffset: cursor.nextOffset,
-    nextOffset: Math.min(nextOffset, cursor.nextOffset + recordsMax),
-    byteLength,
-  }
+  const chunk = { partition, batches, fromOffset, nextOffset, byteLength }
+  return nextOffset - fromOffset > recordsMax ? firstRecords(chunk, recordsMax) : chunk
 }

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events'
 
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ReadResult, StartPosition } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
@@ -48,7 +49,7 @@ export interface PartitionPage<Item> extends TopicPage<Item> {
   readonly partition: number
   readonly fromOffset: number
   readonly nextOffset: number
-  /** The page is complete and lies between two offsets, so the same request always returns the same records. */
+  /** The page is complete and lies between two offsets, so the same request returns the same records, unless some are erased. */
   readonly isImmutable: boolean
   readonly logStart: number
   /** Undefined if the replica does not know it. */
@@ -90,7 +91,7 @@ export class PageItems<Item extends Encoded> {
 }
 
 /**
- * Reads one record, and the batch that holds it. Errors: 'offset-trimmed', 'offset-out-of-range', and those of `Caller.authorize`
+ * Reads one record, and the batch that holds it. Errors: 'offset-trimmed', 'offset-out-of-range', 'record-removed', and those of `Caller.authorize`
  * and `Log.read`.
  */
 export async function readRecord(
@@ -107,12 +108,20 @@ export async function readRecord(
   const request = { topic, partition, fromOffset: offset, ...ONE_BATCH }
   let result = await caller.log.read({ ...request, freshness })
   // This replica may lack a record that exists. Only the leader can say that it does not.
-  if (result.batches.length === 0 && freshness?.consistency !== 'linearizable')
+  if (result.nextOffset <= offset && freshness?.consistency !== 'linearizable')
     result = await caller.log.read({ ...request, freshness: { consistency: 'linearizable' } })
   caller.authorizeAgain(need)
   const [batch] = result.batches
-  const record = batch?.records[offset - batch.baseOffset]
-  if (batch !== undefined && record !== undefined) return { record, batch }
+  const record = batch?.records[batch.indexAt(offset)]
+  if (batch !== undefined && record?.offset === offset) return { record, batch }
+  if (result.nextOffset > offset)
+    throw new SynodError(
+      'record-removed',
+      `The record ${partition}@${offset} was compacted away or erased.`,
+      {
+        hint: `Read the records after it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}`,
+      },
+    )
   throw new SynodError('offset-out-of-range', `Partition ${partition} ends at ${result.highWatermark}.`, {
     hint: `Wait for it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}&wait=20s`,
     facts: { highWatermark: result.highWatermark },
@@ -157,7 +166,8 @@ export async function readPartitionPage<Item extends Encoded>(
   const nextOffset = await fillFrom(caller, page, request, { partition, fromOffset, untilOffset, result })
   caller.authorizeAgain(need)
   const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
-  const isImmutable = isComplete && start.kind === 'offset' && end?.kind === 'offset'
+  const isImmutable =
+    isComplete && start.kind === 'offset' && end?.kind === 'offset' && !isCompacted(topic.config)
   const positions = new Map([[partition, nextOffset]])
   return {
     items: page.items,
@@ -240,12 +250,13 @@ async function readRound<Item extends Encoded>(
       return { partition, fromOffset, untilOffset: Infinity, result }
     })
     for (const read of await Promise.all(reads)) {
+      const countBefore = page.items.length
       const nextOffset = await fillFrom(caller, page, request, read, PARTITION_BYTES)
       positions.set(read.partition, nextOffset)
       upToDate &&= nextOffset >= knownEnd(read.result)
       if (!page.isFull) continue
       // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
-      firstPartition = nextOffset > read.fromOffset ? (read.partition + 1) % count : read.partition
+      firstPartition = page.items.length > countBefore ? (read.partition + 1) % count : read.partition
       upToDate &&= count === 1
       break
     }
@@ -259,23 +270,23 @@ async function fillFrom<Item extends Encoded>(
   { account }: Caller,
   page: PageItems<Item>,
   { encode }: PageRequest<Item>,
-  { partition, fromOffset, untilOffset, result: { batches } }: PartitionRead,
+  { partition, fromOffset, untilOffset, result }: PartitionRead,
   extraBytes = 0,
 ): Promise<number> {
+  const { batches } = result
   checkConnected(account)
   await encodingTurn(
     account,
     batches.reduce((sum, batch) => sum + batch.byteLength, extraBytes),
   )
-  let nextOffset = fromOffset
+  const upTo = (offset: number) => Math.max(fromOffset, Math.min(offset, untilOffset))
   for (const batch of batches)
     for (const record of batch.records) {
       if (record.offset < fromOffset) continue
       if (record.offset >= untilOffset || page.isFull || !page.add(encode(partition, record)))
-        return nextOffset
-      nextOffset = record.offset + 1
+        return upTo(record.offset)
     }
-  return nextOffset
+  return upTo(result.nextOffset)
 }
 
 /** The signal aborts when the client leaves, the caller loses its right, or the broker shuts down. */

@@ -2,6 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Freshness, Log, StartPosition } from '../../../services/log/port/log.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
 import { findPartition, findTopic } from '../topics.ts'
@@ -24,6 +25,7 @@ export interface TargetRequest {
   /** See `parseFrom`. */
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
+  readonly selection?: Selection | undefined
 }
 
 /** The source of a page or a subscription. */
@@ -34,6 +36,8 @@ export interface ReadTarget {
   readonly isWholeTopic: boolean
   /** The cursor that the plan comes from, if any. */
   readonly cursor: Cursor | undefined
+  /** Every read of this target returns only the records that match. */
+  readonly selection?: Selection | undefined
 }
 
 /** Why a reader does not continue where it stopped. `lost` counts the records that it missed. */
@@ -42,7 +46,7 @@ export type ReadReset =
   | { readonly reason: 'topic-deleted' | 'offset-out-of-range' }
 
 /** Where a subscription begins. */
-export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic'> {
+export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | 'selection'> {
   /** The next offset of each partition. */
   readonly positions: ReadonlyMap<number, number>
   readonly reset?: ReadReset | undefined
@@ -54,7 +58,7 @@ export function readNeed(topicName: string): Need {
 
 /** Errors: 'partition-not-found', and those of `Caller.authorize`, `findTopic` and `parseFrom`. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
-  const { topicName, from, fallback } = request
+  const { topicName, from, fallback, selection } = request
   caller.authorize(readNeed(topicName))
   let topic = await findTopic(caller, topicName)
   const cursor = cursorIn(from)
@@ -66,7 +70,7 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
   const named = request.partitions?.map((partition) => findPartition(topic, partition))
   const plan = parseFrom(from, { topic, partitions: named ?? [...topic.partitions.keys()], fallback })
   caller.meter.payPartitions(plan.size)
-  return { topic, plan, isWholeTopic: named === undefined, cursor }
+  return { topic, plan, isWholeTopic: named === undefined, cursor, selection }
 }
 
 /**
@@ -79,9 +83,9 @@ export async function resolveStart(
   target: ReadTarget,
   freshnessOf?: FreshnessOf,
 ): Promise<ReadStart> {
-  const { topic, isWholeTopic } = target
+  const { topic, isWholeTopic, selection } = target
   caller.authorize(readNeed(topic.name))
-  return { topic, isWholeTopic, positions: await resolvePlan(caller, target, freshnessOf) }
+  return { topic, isWholeTopic, selection, positions: await resolvePlan(caller, target, freshnessOf) }
 }
 
 /** Like `resolveStart`, but a cursor continues after the records that were trimmed. A trimmed explicit offset is still an error. */
@@ -96,7 +100,7 @@ export async function resumeStart(
   } catch (error) {
     if (target.cursor === undefined || trimmedTo(error) === undefined) throw error
   }
-  const { topic, isWholeTopic, plan } = target
+  const { topic, isWholeTopic, plan, selection } = target
   const positions = new Map<number, number>()
   let lost = 0
   for (const [partition, position] of plan) {
@@ -115,6 +119,7 @@ export async function resumeStart(
   return {
     topic,
     isWholeTopic,
+    selection,
     positions,
     reset: lost === 0 ? undefined : { reason: 'offset-trimmed', lost },
   }

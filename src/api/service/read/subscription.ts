@@ -1,9 +1,11 @@
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, UNREADABLE_MS_MAX } from '../log-reads.ts'
 import { encodeCursor } from './cursor.ts'
-import { TopicFollower, type Chunk, type FollowOptions } from './follower.ts'
+import type { Chunk } from './chunk.ts'
+import { TopicFollower, type FollowOptions } from './follower.ts'
 import type { StartPlan } from './start-position.ts'
 import { readNeed, resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
 
@@ -28,13 +30,16 @@ export class TopicSubscription {
   readonly #caller: Caller
   readonly #options: SubscriptionOptions
   readonly #isWholeTopic: boolean
+  readonly #selection: Selection | undefined
   readonly #positions: Map<number, number>
   readonly #unwatch: () => void
   #follower: TopicFollower
   #isStopped = false
 
   /** Errors: those of `Caller.authorizeAgain`. */
-  constructor(caller: Caller, { topic, isWholeTopic, positions }: ReadStart, options: SubscriptionOptions) {
+  constructor(caller: Caller, start: ReadStart, options: SubscriptionOptions) {
+    const { topic, isWholeTopic, positions, selection } = start
+    this.#selection = selection
     this.#caller = caller
     this.#options = options
     this.#isWholeTopic = isWholeTopic
@@ -75,7 +80,7 @@ export class TopicSubscription {
     return this.#follower.next()
   }
 
-  /** Reports that the subscriber has been sent these records. Only `positions`, `cursor` and `skipTrimmed` depend on it. */
+  /** Reports that the subscriber has been sent all its records in this range. Only `positions`, `cursor` and `skipTrimmed` depend on it. */
   advance(partition: number, fromOffset: number, nextOffset: number): void {
     const expected = this.#positions.get(partition) ?? 0
     invariant(fromOffset === expected, 'Records of a partition are sent without gap or repetition.')
@@ -103,13 +108,15 @@ export class TopicSubscription {
   }
 
   #follow(topic: Topic, positions: ReadonlyMap<number, number> = this.#positions): TopicFollower {
-    const { log, account, ports, options } = this.#caller
+    const { log, account, meter, ports, options } = this.#caller
     const { bytesMax, turnRecords, ends, givesUp } = this.#options
     return new TopicFollower(log, topic, positions, {
       account,
       ends,
       bytesMax,
       turnRecords,
+      selection: this.#selection,
+      meter,
       timers: options.timers,
       retryForMs: givesUp ? UNREADABLE_MS_MAX : undefined,
       topics: this.#isWholeTopic && ends === undefined ? ports.topics : undefined,

@@ -1,6 +1,7 @@
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft } from './record.ts'
+import type { Selection } from './selection.ts'
 import type { Topic } from '../../../base/topic.ts'
 
 /** Produce and read for every partition of the cluster. Each call works at any broker, and rejects with a SynodError. */
@@ -73,7 +74,27 @@ export interface ReadBounds {
   readonly holder?: Holder | undefined
 }
 
-export interface ReadRequest extends ReadBounds {
+/** A read with `selection` or `isBackward` is a scan. It returns sparse batches, and needs `SELECTION_LEVEL`. */
+export interface ScanOptions {
+  /**
+   * Records that do not match are left out like gaps. A wait ends at a match, at its timeout, or when the scan has reached its
+   * bounds. Pass the same object to each read, so that it is compiled once.
+   */
+  readonly selection?: Selection | undefined
+  /** Returns the newest records below `fromOffset`, and never waits. The result covers `nextOffset` up to `fromOffset`. */
+  readonly isBackward?: boolean | undefined
+  /** The scan does not go beyond this position. */
+  readonly untilOffset?: number | undefined
+  /** The scan ends after it has looked at this many bytes, or earlier. */
+  readonly scanBytesMax?: number | undefined
+}
+
+export interface Scanned {
+  readonly records: number
+  readonly bytes: number
+}
+
+export interface ReadRequest extends ReadBounds, ScanOptions {
   readonly topic: Topic
   readonly partition: number
   readonly freshness?: Freshness | undefined
@@ -96,6 +117,8 @@ export interface ReadResult {
   readonly isPartial?: boolean
   /** The replica reaches no leader, so other replicas may be receiving records that it does not get. */
   readonly isLeaderless?: boolean
+  /** What a scan has looked at. */
+  readonly scanned?: Scanned | undefined
 }
 
 export type StartPosition =

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Chunk } from '../../../../src/api/service/read/follower.ts'
+import type { Chunk } from '../../../../src/api/service/read/chunk.ts'
 import { recordJson } from '../../../../src/api/http/records/record-json.ts'
 import { chunkFrames } from '../../../../src/api/http/ws/batch-frames.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Chunk } from '../../../../src/api/service/read/follower.ts'
+import type { Chunk } from '../../../../src/api/service/read/chunk.ts'
 import type { WebSocketConnection } from '../../../../src/api/http/ws/socket/connection.ts'
 import { Flow } from '../../../../src/api/http/ws/socket/flow.ts'
 import { turns } from '../../../support/virtual-clock.ts'

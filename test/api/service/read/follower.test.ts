@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
-import { TopicFollower, type Chunk, type FollowOptions } from '../../../../src/api/service/read/follower.ts'
+import type { Chunk } from '../../../../src/api/service/read/chunk.ts'
+import { TopicFollower, type FollowOptions } from '../../../../src/api/service/read/follower.ts'
 import type { Log, ReadRequest } from '../../../../src/services/log/port/log.ts'
 import { SYSTEM_CLOCK } from '../../../../src/base/time/clock.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
@@ -302,9 +303,16 @@ test('notices partitions that are added and reads them from their first record',
   assert.equal(ports.topics.watchers.size, 0)
 })
 
-test('fails rather than leave out an offset', async (t) => {
+test('moves over a gap between records, and over one that ends the log', async (t) => {
   const { ports, topic } = await withTopic(t)
-  await fill(ports, topic, 0, 3)
-  ports.log.afterRead = (result) => ({ ...result, batches: result.batches.toSpliced(1, 1) })
-  await assert.rejects(follow(ports, topic, { 0: 0 }).next(), { name: 'InvariantError' })
+  await fill(ports, topic, 0, 5)
+  ports.log.afterRead = (result) => ({
+    ...result,
+    batches: result.batches.filter(({ baseOffset }) => baseOffset === 0 || baseOffset === 2),
+  })
+  const follower = follow(ports, topic, { 0: 0 }, { ends: new Map([[0, 5]]), turnRecords: () => 3 })
+  const [first, second] = [(await follower.next())!, (await follower.next())!]
+  assert.deepEqual([offsetsOf(first), first.nextOffset], [[0, 2], 3])
+  assert.deepEqual([offsetsOf(second), second.nextOffset], [[], 5])
+  assert.equal(await follower.next(), undefined)
 })

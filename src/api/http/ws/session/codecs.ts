@@ -6,10 +6,10 @@ import { SynodError } from '../../../../base/errors.ts'
 import type { RecordForm } from '../../../../services/log/port/record.ts'
 import type { GroupRecord, RecordLease } from '../../../service/groups/worker.ts'
 import type { PlacedDraft } from '../../../service/produce/plan.ts'
-import { recordsOf, type Chunk } from '../../../service/read/follower.ts'
+import { recordsOf, type Chunk } from '../../../service/read/chunk.ts'
 import { fieldError, inFormOfType, parseRecordList, placedDrafts } from '../../records/batch-body.ts'
 import { beforeValidation } from '../../records/before-validation.ts'
-import { cachedEncoding, encodedOnce, encodeLines } from '../../records/encoded-batch.ts'
+import { cachedEncoding, encodedOnce, encodedPart, encodeLines } from '../../records/encoded-batch.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope } from '../../records/json-slices.ts'
 import { batchHeads, batchLines, recordHeadJson, recordJson } from '../../records/record-json.ts'
 import { headerLength, textFrame, writeHeader } from '../socket/frame.ts'
@@ -111,12 +111,11 @@ function producedJson(id: string, results: readonly string[]): string {
 /** The pieces of a `records` frame. Its records include their values ('elements') or omit them ('heads'). */
 function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof LINES_OF): readonly Buffer[] {
   const parts = chunk.batches.flatMap((batch): Buffer[] => {
-    const { bytes, starts } = encodedOnce(batch, form, () =>
+    const encoded = encodedOnce(batch, form, () =>
       encodeLines(LINES_OF[form](head.topicName, chunk.partition, batch), ','),
     )
-    const begin = Math.max(0, chunk.fromOffset - batch.baseOffset)
-    const end = Math.min(batch.recordCount, chunk.nextOffset - batch.baseOffset)
-    return begin >= end ? [] : [bytes.subarray(starts[begin], starts[end] ?? bytes.length)]
+    const part = encodedPart(batch, encoded, chunk)
+    return part.length === 0 ? [] : [part]
   })
   // Each element ends with a comma. Drop the last one.
   const last = parts.length - 1

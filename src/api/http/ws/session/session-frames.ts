@@ -150,7 +150,8 @@ const records = z
   })
   .openapi('RecordsFrame', {
     description:
-      'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.',
+      'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. ' +
+      'A frame without records moves the cursor over a gap, or over records that do not match.',
   })
 const produced = z
   .strictObject({ type: z.literal('produced'), id, results: z.array(receiptSchema) })

@@ -7,7 +7,7 @@ import { consumeNeed, findGroupTarget, fullGroupId } from '../../../service/grou
 import { GroupSubscription } from '../../../service/groups/subscription.ts'
 import type { MemberEvent, WorkerAck, WorkerEnding } from '../../../service/groups/worker.ts'
 import { granted, type Credit } from '../../../service/read/credit.ts'
-import type { Chunk } from '../../../service/read/follower.ts'
+import type { Chunk } from '../../../service/read/chunk.ts'
 import { fromCursor } from '../../../service/read/start-position.ts'
 import { findTarget, readNeed, resumeStart } from '../../../service/read/start.ts'
 import { positionList, progressOf, TopicSubscription } from '../../../service/read/subscription.ts'

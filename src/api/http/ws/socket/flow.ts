@@ -2,7 +2,7 @@ import { invariant } from '../../../../base/invariant.ts'
 import type { StageTime } from '../../../../base/observability/stages.ts'
 import type { CommittedBatch } from '../../../../services/log/port/record.ts'
 import { creditBytesOf, granted, recordsAllowed, spent, type Credit } from '../../../service/read/credit.ts'
-import type { Chunk } from '../../../service/read/follower.ts'
+import { firstRecords, type Chunk } from '../../../service/read/chunk.ts'
 import { READER_SCHEDULER } from '../../../service/read/scheduler.ts'
 import type { TopicSubscription } from '../../../service/read/subscription.ts'
 import type { WebSocketConnection } from './connection.ts'
@@ -85,7 +85,7 @@ export class Flow {
     while (!this.#isStopped) {
       const count = recordsAllowed(this.#credit, sizesBytes, this.#inFlightCount === 0)
       if (count === sizesBytes.length) return chunk
-      if (count > 0) return { ...chunk, nextOffset: chunk.fromOffset + count }
+      if (count > 0) return firstRecords(chunk, count)
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
     return undefined
@@ -109,10 +109,11 @@ export class Flow {
     if (this.#credit === undefined) {
       connection.writeRecords(encode(chunk))
     } else {
-      this.#credit = spent(this.#credit, sizesOf(chunk))
+      const sizesBytes = sizesOf(chunk)
+      this.#credit = spent(this.#credit, sizesBytes)
       this.#inFlightCount++
       // A client may return the credit for each record.
-      connection.pace.expect(chunk.nextOffset - chunk.fromOffset)
+      connection.pace.expect(sizesBytes.length)
       connection.writeRecords(encode(chunk), () => {
         this.#inFlightCount--
         if (this.#inFlightCount === 0) this.#wakeUp()
@@ -136,12 +137,11 @@ const sizes = new WeakMap<CommittedBatch, readonly number[]>()
 /** The byte credit that each record costs. Computed once per batch for all readers. */
 function sizesOf({ batches, fromOffset, nextOffset }: Chunk): readonly number[] {
   const [first] = batches
-  const isOneWhole = batches.length === 1 && first?.recordCount === nextOffset - fromOffset
-  if (first !== undefined && isOneWhole) return sizesOfBatch(first)
-  return batches.flatMap((batch) => {
-    const end = nextOffset - batch.baseOffset
-    return end <= 0 ? [] : sizesOfBatch(batch).slice(Math.max(0, fromOffset - batch.baseOffset), end)
-  })
+  const isOneWhole = batches.length === 1 && first!.baseOffset >= fromOffset && first!.endOffset <= nextOffset
+  if (isOneWhole) return sizesOfBatch(first!)
+  return batches.flatMap((batch) =>
+    sizesOfBatch(batch).slice(batch.indexAt(fromOffset), batch.indexAt(nextOffset)),
+  )
 }
 
 function sizesOfBatch(batch: CommittedBatch): readonly number[] {

@@ -1,6 +1,6 @@
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
 import { draftBytes } from '../../../service/produce/record-limits.ts'
-import { recordsOf, type Chunk } from '../../../service/read/follower.ts'
+import { recordCountIn, recordsOf, type Chunk } from '../../../service/read/chunk.ts'
 
 /** The largest message that the broker sends. One record of 1 MiB fits even if JSON escapes each of its bytes. */
 export const SERVER_FRAME_BYTES_MAX = 8 * 1024 * 1024
@@ -16,12 +16,14 @@ const RECORDS_BYTES_MAX = SERVER_FRAME_BYTES_MAX - 16 * 1024
 
 /** Splits a chunk into parts that each fit one `records` frame. Assumes the worst case to avoid encoding twice. */
 export function frameSizedParts(chunk: Chunk): readonly Chunk[] {
-  if (worstCaseBytes(chunk.byteLength, chunk.nextOffset - chunk.fromOffset) <= RECORDS_BYTES_MAX)
-    return [chunk]
-  return frameSizedSlices(recordsOf(chunk).map((record) => ({ record }))).map((slice) => {
-    const fromOffset = slice[0]!.record.offset
-    return { ...chunk, fromOffset, nextOffset: fromOffset + slice.length }
-  })
+  if (worstCaseBytes(chunk.byteLength, recordCountIn(chunk)) <= RECORDS_BYTES_MAX) return [chunk]
+  const slices = frameSizedSlices(recordsOf(chunk).map((record) => ({ record })))
+  const starts = [chunk.fromOffset, ...slices.slice(1).map((slice) => slice[0]!.record.offset)]
+  return starts.map((fromOffset, index) => ({
+    ...chunk,
+    fromOffset,
+    nextOffset: starts[index + 1] ?? chunk.nextOffset,
+  }))
 }
 
 /** Splits records into slices of at most `countMax` that each fit one `records` frame. */

@@ -1,0 +1,150 @@
+import { isUtf8 } from 'node:buffer'
+
+import { SynodError } from '../../../base/errors.ts'
+import type { StoredRecord, TextOrBytes } from './record.ts'
+
+/** An older broker cannot scan, and would drop a selection that it finds in a group's settings. */
+export const SELECTION_LEVEL = 3
+export const SELECTION_LIMITS = { keys: 100, keyPrefixes: 100, bytes: 16 * 1024 } as const
+
+/**
+ * Which records a reader wants. It is plain JSON, so it can travel between brokers and be stored. A record matches if its key is
+ * one of the keys or has one of the prefixes, and the filter holds. **Without any key or prefix, every record passes that first
+ * test**, so code that narrows a selection must handle an empty result itself.
+ */
+export interface Selection {
+  readonly keys?: readonly string[] | undefined
+  /** Keys that are not UTF-8. */
+  readonly keysBase64?: readonly string[] | undefined
+  readonly keyPrefixes?: readonly string[] | undefined
+  readonly filter?: string | undefined
+}
+
+type SelectionCode = 'invalid-parameter' | 'invalid-field' | 'invalid-config'
+
+const LONE_SURROGATE = /\p{Surrogate}/u
+
+/**
+ * Checks what a caller sent, and returns its canonical form: equal selections have equal JSON. Undefined if it selects all
+ * records. Errors: `code`.
+ */
+export function parseSelection(
+  given: Selection,
+  code: SelectionCode = 'invalid-parameter',
+): Selection | undefined {
+  const { keys = [], keysBase64 = [], keyPrefixes = [], filter = '' } = given
+  const reject = (detail: string, hint: string) => new SynodError(code, detail, { hint })
+  const keyCount = keys.length + keysBase64.length
+  if (keyCount > SELECTION_LIMITS.keys)
+    throw reject(
+      `The selection has ${keyCount} keys.`,
+      `Name at most ${SELECTION_LIMITS.keys}, or use a prefix.`,
+    )
+  if (keyPrefixes.length > SELECTION_LIMITS.keyPrefixes)
+    throw reject(
+      `The selection has ${keyPrefixes.length} prefixes.`,
+      `Name at most ${SELECTION_LIMITS.keyPrefixes}.`,
+    )
+  const texts = [...keys, ...keysBase64, ...keyPrefixes, filter]
+  const byteCount = texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0)
+  if (byteCount > SELECTION_LIMITS.bytes)
+    throw reject(
+      `The selection has ${byteCount} bytes.`,
+      `Its keys, prefixes and filter may have ${SELECTION_LIMITS.bytes} bytes together.`,
+    )
+  if (texts.some((text) => LONE_SURROGATE.test(text)))
+    throw reject(
+      'The selection is not valid Unicode.',
+      'Remove the lone surrogate, or send the key as base64.',
+    )
+  if (keyPrefixes.includes(''))
+    throw reject('A key prefix is empty.', 'To read all records, leave the prefix out.')
+  const decoded = keysBase64.map((text) => {
+    const key = Buffer.from(text, 'base64')
+    // A '+' that was not percent-encoded arrives as a space, which the decoder would skip.
+    if (
+      key.toString('base64url') ===
+      text
+        .replaceAll('+', '-')
+        .replaceAll('/', '_')
+        .replace(/={1,2}$/, '')
+    )
+      return key
+    throw reject(`The key '${text.slice(0, 80)}' is not valid base64.`, 'In a URL, write + as %2B.')
+  })
+  if (filter.trim() !== '') throw reject('This broker has no filters yet.', 'Leave the filter out.')
+  const selection = {
+    ...selectionOfKeys([...keys, ...decoded]),
+    ...(keyPrefixes.length > 0 && { keyPrefixes: sortedSet(keyPrefixes) }),
+    ...(filter.trim() !== '' && { filter: filter.trim() }),
+  }
+  return Object.keys(selection).length === 0 ? undefined : selection
+}
+
+/** Selects these keys. There must be at least one. */
+export function selectionOfKeys(keys: readonly TextOrBytes[]): Selection {
+  const texts: string[] = []
+  const binary: string[] = []
+  for (const key of keys) {
+    if (typeof key === 'string') texts.push(key)
+    else if (isUtf8(key)) texts.push(Buffer.from(key).toString())
+    else binary.push(Buffer.from(key).toString('base64'))
+  }
+  return {
+    ...(texts.length > 0 && { keys: sortedSet(texts) }),
+    ...(binary.length > 0 && { keysBase64: sortedSet(binary) }),
+  }
+}
+
+/** The keys that a selection names, in both of its lists. */
+export function selectedKeys({ keys = [], keysBase64 = [] }: Selection): Buffer[] {
+  return [...keys.map((key) => Buffer.from(key)), ...keysBase64.map((key) => Buffer.from(key, 'base64'))]
+}
+
+function sortedSet(texts: readonly string[]): string[] {
+  return [...new Set(texts)].sort()
+}
+
+/** A selection that is ready to test records. Its strings have one character for each byte. */
+class Matcher {
+  /** Every match has one of `selectedKeys`, so an index of keys can find them all. */
+  readonly isByKeys: boolean
+  readonly hasFilter: boolean
+  readonly #keys: ReadonlySet<string>
+  readonly #prefixes: readonly string[]
+
+  constructor(selection: Selection) {
+    this.#keys = new Set(selectedKeys(selection).map((key) => key.toString('latin1')))
+    this.#prefixes = (selection.keyPrefixes ?? []).map((prefix) => Buffer.from(prefix).toString('latin1'))
+    this.isByKeys = this.#keys.size > 0 && this.#prefixes.length === 0
+    this.hasFilter = selection.filter !== undefined
+  }
+
+  matches(record: StoredRecord): boolean {
+    const { key } = record
+    return this.matchesKey(key === undefined ? undefined : Buffer.from(key)) && this.passesFilter(record)
+  }
+
+  /** The first half of `matches`. It needs no decoded record. */
+  matchesKey(key: Buffer | undefined): boolean {
+    if (this.#keys.size === 0 && this.#prefixes.length === 0) return true
+    if (key === undefined) return false
+    const bytes = key.toString('latin1')
+    return this.#keys.has(bytes) || this.#prefixes.some((prefix) => bytes.startsWith(prefix))
+  }
+
+  passesFilter(_record: StoredRecord): boolean {
+    return true
+  }
+}
+
+export type { Matcher }
+
+const matchers = new WeakMap<Selection, Matcher>()
+
+/** Compiles each object once. The selection must be valid. */
+export function matcherOf(selection: Selection): Matcher {
+  let matcher = matchers.get(selection)
+  if (matcher === undefined) matchers.set(selection, (matcher = new Matcher(selection)))
+  return matcher
+}
