@@ -1,7 +1,7 @@
 import type { TailQuery, TailView } from './tail/messages.ts'
 import type { RecordPosition } from './tail/record-stream.ts'
-import { parseFilter } from './values/filter.ts'
-import { unquoted } from './values/json.ts'
+import { parseFilter } from '../../src/base/filter/parse.ts'
+import { unquoted } from '../../src/base/filter/fields.ts'
 
 const COLUMNS_MAX = 24
 
@@ -28,7 +28,7 @@ export function queryIn(topic: string, view: URLSearchParams): TailQuery {
 export function columnsIn(view: URLSearchParams): TailView['columns'] {
   if (view.get('view') === 'json') return []
   const names = view.get('columns')?.match(/"(?:[^"\\]|\\.)*"|[^,]+/g)
-  return names ? [...new Set(names.map(unquoted))].slice(0, COLUMNS_MAX) : 'automatic'
+  return names ? [...new Set(names.map((name) => unquoted(name)))].slice(0, COLUMNS_MAX) : 'automatic'
 }
 
 export function columnsView(columns: TailView['columns']): Record<string, string | undefined> {

@@ -5,7 +5,7 @@ import { ExactText } from '../ui/exact/exact-text.tsx'
 import { setView } from '../ui/router.ts'
 import { columnsView } from './address.ts'
 import type { TailControl } from './use-tail.ts'
-import { folded } from './values/fold.ts'
+import { folded } from '../../src/base/filter/fold.ts'
 
 /** The fields that are columns now, chosen or automatic. */
 export function columnNames({ columns, snapshot }: TailControl): readonly string[] {

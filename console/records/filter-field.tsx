@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { Icon } from '../ui/icon.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
-import { parseFilter } from './values/filter.ts'
+import { parseFilter } from '../../src/base/filter/parse.ts'
 
 const TYPING_MS = 300
 

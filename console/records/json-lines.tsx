@@ -1,6 +1,6 @@
 import { Icon } from '../ui/icon.tsx'
 import { Tokens } from './tokens.tsx'
-import { unquoted } from './values/json.ts'
+import { unquoted } from '../../src/base/filter/fields.ts'
 import type { Line } from './values/tree.ts'
 
 /** Deeper lines would leave no room for their text. */

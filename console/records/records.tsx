@@ -15,7 +15,7 @@ import { RecordPanel } from './record-panel.tsx'
 import { TimeBar } from './time-bar.tsx'
 import { Toolbar } from './toolbar.tsx'
 import { useTail, type TailControl } from './use-tail.ts'
-import { termFor, termsOf } from './values/filter.ts'
+import { termFor, termsOf } from './values/terms.ts'
 
 /** A narrower list gives each record two lines. */
 const ONE_LINE_WIDTH_MIN = 500

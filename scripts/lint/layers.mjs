@@ -90,8 +90,9 @@ export const ONLY = {
 
 /** The packages that a part must not import. */
 export const BANNED_PACKAGES = {
-  // It also runs in a browser.
+  // They also run in a browser.
   'src/consensus': /./,
+  'src/base/filter': /./,
   // It serves every protocol.
   'src/api/service': /^(?:node:https?|hono|@hono|ws|zod)\b/,
 }

@@ -2,7 +2,8 @@ import { base64Of } from '../../snippets/call.ts'
 import { escapeLineSeparators, onOneLine } from '../../../src/base/json-line.ts'
 import { textOf } from '../values/bytes.ts'
 import { byPath } from '../values/columns.ts'
-import { fieldsOf, unquoted } from '../values/json.ts'
+import { fieldsOf } from '../values/json.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
 import type { Received } from './messages.ts'
 
 /** A line as `synod topic export` writes it. A JSON value is copied as text, so its numbers keep every digit. */

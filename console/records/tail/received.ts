@@ -1,6 +1,5 @@
 import { textOfBase64 } from '../../ui/exact/signs.ts'
-import { textOf } from '../values/bytes.ts'
-import { Searchable } from '../values/match.ts'
+import { Searchable } from '../../../src/base/filter/searchable.ts'
 import type { Received, RecordRow } from './messages.ts'
 
 /** Undefined for a record without a key. */
@@ -30,11 +29,14 @@ export function timesOf({ timestamp, appendedAt }: Received): Pick<RecordRow, 's
   return { storedMs: appendedAt === undefined ? producerMs : Date.parse(appendedAt), producerMs }
 }
 
-/** Binary formats such as Protobuf and Avro hold their strings as they are, so bytes are searched as text too. */
 export function searchable(record: Received): Searchable {
-  const keys = [keyOf(record), record.keyBase64].filter((key) => key !== undefined)
-  const headers = headersOf(record).flatMap(({ name, text, base64 }) =>
-    (base64 === undefined ? [text] : [text, base64]).map((each) => [name, each] as const),
-  )
-  return new Searchable(keys, headers, textOf(record.value))
+  const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))
+  return new Searchable({
+    key: record.keyBase64 === undefined ? record.key : bytesOf(record.keyBase64),
+    headers: headersOf(record).map(({ name, text, base64 }) => [
+      name,
+      base64 === undefined ? text : bytesOf(base64),
+    ]),
+    value: record.value,
+  })
 }

@@ -1,17 +1,10 @@
 import { bytesText } from '../../ui/format.ts'
 import { textOf } from '../values/bytes.ts'
 import { byPath, type Members } from '../values/columns.ts'
-import type { Term } from '../values/filter.ts'
-import {
-  fieldsOf,
-  inline,
-  isContainer,
-  unquoted,
-  type Field,
-  type JsonToken,
-  type Token,
-} from '../values/json.ts'
-import { marked } from '../values/match.ts'
+import type { Term } from '../../../src/base/filter/parse.ts'
+import { fieldsOf, inline, isContainer, type Field, type JsonToken, type Token } from '../values/json.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
+import { marked } from '../values/marks.ts'
 import type { Received, RecordRow } from './messages.ts'
 import { keyOf, timesOf } from './received.ts'
 

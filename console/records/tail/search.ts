@@ -1,6 +1,9 @@
-import { termsOf, type Term } from '../values/filter.ts'
-import { unquoted } from '../values/json.ts'
-import { matches } from '../values/match.ts'
+import type { Term } from '../../../src/base/filter/parse.ts'
+import { termsOf } from '../values/terms.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
+import { matchesFilter } from '../../../src/base/filter/match.ts'
+import { textOf } from '../values/bytes.ts'
+import { fieldsOf } from '../values/json.ts'
 import { Misses, type Miss } from '../values/misses.ts'
 import { timeIn, type KnownField, type Received, type TailQuery } from './messages.ts'
 import { searchable } from './received.ts'
@@ -42,14 +45,14 @@ export class Search {
     }
     if (record.form === 'bytes') counts.binary++
     const parts = terms.length === 0 ? undefined : searchable(record)
-    const isMatch = parts === undefined || matches(terms, parts)
+    const isMatch = parts === undefined || matchesFilter(terms, parts)
     if (isMatch) counts.matched++
     else if (counts.matched === 0) this.#misses.add(parts)
     const isSample =
       (isMatch ? counts.matched : counts.received - counts.outside) <= SAMPLE.first ||
       counts.received % SAMPLE.every === 0
     if (isSample && record.form !== 'bytes' && record.value.length <= SAMPLE.bytesMax)
-      for (const { path, text } of (parts ?? searchable(record)).valueFields) this.#note(path, text)
+      for (const { path, text } of fieldsOf(textOf(record.value))) this.#note(path, text)
     return isMatch
   }
 

@@ -1,5 +1,6 @@
 import { shownLength } from '../../ui/exact/signs.ts'
-import { unquoted, type Field } from './json.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
+import type { Field } from './json.ts'
 
 const COLUMNS_MAX = 8
 const CHARACTERS_MAX = 40

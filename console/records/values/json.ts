@@ -2,6 +2,7 @@
  * Reads JSON as text. JSON.parse would round 12345678901234567890, turn 1.50 into 1.5 and reorder numeric names, and
  * the console must show what was stored.
  */
+import { unquoted, walkFields } from '../../../src/base/filter/fields.ts'
 
 /** A `remark` is the console's own text. */
 export type TokenKind = 'name' | 'string' | 'number' | 'literal' | 'punctuation' | 'plain' | 'remark'
@@ -24,8 +25,6 @@ export interface Field extends Token {
   readonly path: string
 }
 
-/** How often JSON inside a string is opened. */
-const NESTING_MAX = 2
 /** In deeper JSON, the paths alone would take time that grows with the square of its size. */
 const PATH_CHARACTERS_MAX = 1_000
 const TOKEN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|\s+|[{}[\]:,]|[^\s"{}[\]:,]+/g
@@ -39,8 +38,7 @@ export function* jsonTokens(text: string): Generator<JsonToken> {
     const kind = kindOf(piece)
     BEFORE_COLON.lastIndex = index + piece.length
     if (kind === 'string' && BEFORE_COLON.test(text)) {
-      const parent = parents.at(-1)
-      path = (parent ? `${parent}.${unquoted(piece)}` : unquoted(piece)).slice(-PATH_CHARACTERS_MAX)
+      path = pathBelow(parents.at(-1), unquoted(piece))
       yield { kind: 'name', text: piece }
     } else if (kind === 'punctuation' || kind === 'plain') {
       if (piece === '{' || piece === '[') parents.push(path)
@@ -59,17 +57,6 @@ function kindOf(piece: string): TokenKind {
   return piece === 'true' || piece === 'false' || piece === 'null' ? 'literal' : 'plain'
 }
 
-/** The text of a JSON string. Any other source is returned as it is. */
-export function unquoted(source: string): string {
-  if (!source.startsWith('"')) return source
-  if (!source.includes('\\') && source.endsWith('"')) return source.slice(1, -1)
-  try {
-    return JSON.parse(source) as string
-  } catch {
-    return source.slice(1).replace(/"$/, '')
-  }
-}
-
 /** Whether the text is a JSON object or array. */
 export function isContainer(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false
@@ -82,29 +69,18 @@ export function isContainer(text: string): boolean {
 }
 
 /** The fields of any text that has JSON in it. A string that holds JSON is a field, and so are its parts. */
-export function fieldsOf(text: string, nesting = 0): Field[] {
+export function fieldsOf(text: string): Field[] {
   const fields: Field[] = []
-  if (!/[[{]/.test(text))
-    return text.startsWith('"') ? withInner([{ kind: 'string', text, path: '' }], nesting) : fields
-  let previous = ''
-  for (const { kind, text: piece, path } of jsonTokens(text)) {
-    if (kind === 'plain') continue
-    if (path !== undefined && piece !== ']' && piece !== '}') fields.push({ kind, text: piece, path })
-    else if (path !== undefined && (previous === '[' || previous === '{'))
-      fields.push({ kind, text: previous + piece, path })
-    previous = piece
+  const visit = (path: string, source: string): boolean => {
+    fields.push({ kind: kindOf(source), text: source, path })
+    return false
   }
-  return withInner(fields, nesting)
+  walkFields(text, '', { enter: pathBelow, visit })
+  return fields
 }
 
-function withInner(fields: Field[], nesting: number): Field[] {
-  const holdsJson = ({ text }: Field) => /^"[[{]/.test(text) && text.includes('\\"')
-  if (nesting >= NESTING_MAX || !fields.some(holdsJson)) return fields
-  return fields.flatMap((outer) => {
-    const inner = holdsJson(outer) ? fieldsOf(unquoted(outer.text), nesting + 1) : []
-    const pathOf = ({ path }: Field) => (outer.path && path ? `${outer.path}.${path}` : outer.path + path)
-    return [outer, ...inner.map((field) => ({ ...field, path: pathOf(field) }))]
-  })
+function pathBelow(parent: string | undefined, name: string): string {
+  return (parent ? `${parent}.${name}` : name).slice(-PATH_CHARACTERS_MAX)
 }
 
 /** A short form for one line of a list: without the outer braces, and without quotes around simple names. */

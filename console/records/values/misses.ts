@@ -1,7 +1,10 @@
 import { suggestName } from '../../../src/base/did-you-mean.ts'
-import { termsOf, type Term } from './filter.ts'
-import { unquoted } from './json.ts'
-import { matches, valuesFor, type Searchable } from './match.ts'
+import type { Term } from '../../../src/base/filter/parse.ts'
+import { termsOf } from './terms.ts'
+import { RECORD_STEPS_MAX } from '../../../src/base/filter/steps.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
+import { matchesFilter, someValue } from '../../../src/base/filter/match.ts'
+import type { Searchable } from '../../../src/base/filter/searchable.ts'
 
 const EXAMPLES_MAX = 4
 const EXAMPLE_CHARACTERS_MAX = 40
@@ -32,16 +35,20 @@ export class Misses {
 
   /** Call this for every record, until one matches the whole filter. */
   add(record: Searchable): void {
+    // Looking at a huge record once more could exceed its limit of steps.
+    if (record.steps.count > RECORD_STEPS_MAX / 100) return
     const isSample = this.#count++ < THOROUGH_RECORDS || this.#count % SAMPLE_EVERY === 0
-    this.#open = this.#open.filter(({ term }) => !matches([term], record))
+    this.#open = this.#open.filter(({ term }) => !matchesFilter([term], record))
     for (const miss of this.#open) {
       if (!isSample && miss.examples.size > 0) continue
-      for (const value of valuesFor(miss.term, record))
+      someValue(miss.term, record, (value) => {
         if (miss.examples.size < EXAMPLES_MAX)
           miss.examples.add(
             value.length > EXAMPLE_CHARACTERS_MAX ? `${value.slice(0, EXAMPLE_CHARACTERS_MAX)}…` : value,
           )
-      if (isSample) miss.instead ??= miss.others.find((other) => matches([other], record))?.source
+        return false
+      })
+      if (isSample) miss.instead ??= miss.others.find((other) => matchesFilter([other], record))?.source
     }
   }
 

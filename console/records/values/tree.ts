@@ -1,5 +1,6 @@
 import { plural } from '../../ui/format.ts'
-import { jsonTokens, unquoted, type Field, type Token } from './json.ts'
+import { jsonTokens, type Field, type Token } from './json.ts'
+import { unquoted } from '../../../src/base/filter/fields.ts'
 
 /** A longer string is cut, until the user asks for the whole value. */
 const STRING_CHARACTERS_MAX = 2_000

@@ -8,7 +8,7 @@ import { afterEdit, asInTextArea } from '../../../console/records/produce/draft.
 import { csvHeader, csvLine, jsonLine } from '../../../console/records/tail/export-lines.ts'
 import type { Received } from '../../../console/records/tail/messages.ts'
 import { entryOf, membersOf, rowOf } from '../../../console/records/tail/rows.ts'
-import { termsOf } from '../../../console/records/values/filter.ts'
+import { termsOf } from '../../../console/records/values/terms.ts'
 import { revealed, textOfBase64, type Revealing } from '../../../console/ui/exact/signs.ts'
 import { fragmentOf } from '../../../console/ui/links.ts'
 import { recordOf } from './record-of.ts'

@@ -5,9 +5,11 @@ import fc from 'fast-check'
 import type { Received } from '../../../console/records/tail/messages.ts'
 import { searchable } from '../../../console/records/tail/received.ts'
 import { Search } from '../../../console/records/tail/search.ts'
-import { parseFilter, termFor, type Term } from '../../../console/records/values/filter.ts'
+import { parseFilter, type Term } from '../../../src/base/filter/parse.ts'
+import { termFor } from '../../../console/records/values/terms.ts'
 import { jsonTokens } from '../../../console/records/values/json.ts'
-import { marked, matches } from '../../../console/records/values/match.ts'
+import { marked } from '../../../console/records/values/marks.ts'
+import { matchesFilter } from '../../../src/base/filter/match.ts'
 import { recordOf } from './record-of.ts'
 
 const TEXT = `{"date":"2001/01/12 21:52","delay":75,"origin":"ORD","gate":null,"id":12345678901234567890,"key":"inner",
@@ -19,7 +21,7 @@ function termsOf(filter: string): readonly Term[] {
   assert.ok('terms' in parsed, `${filter}: ${JSON.stringify(parsed)}`)
   return parsed.terms
 }
-const finds = (filter: string, record: Received) => matches(termsOf(filter), searchable(record))
+const finds = (filter: string, record: Received) => matchesFilter(termsOf(filter), searchable(record))
 
 test('a record matches if all terms hold', () => {
   const matching = [
@@ -140,6 +142,8 @@ test('"Filter by this" finds its record, whatever the name and the value are', (
     { numRuns: 2_000 },
   )
   assert.ok(!finds(termFor('origin', '*'), RECORD))
+  const long = 'a "b" '.repeat(1_000)
+  assert.ok(finds(termFor('note', long), recordOf(JSON.stringify({ note: long }))))
 })
 
 test('a search without a match names the term, what records have, and what may have been meant', () => {
@@ -175,7 +179,8 @@ test('a mistake says what to write instead', () => {
     'a AND b': 'Leave out AND: a record must match all terms anyway.',
     'a OR b': 'There is no OR. Search for one alternative at a time.',
   }
-  for (const [filter, mistake] of Object.entries(mistakes)) assert.deepEqual(parseFilter(filter), { mistake })
+  for (const [filter, mistake] of Object.entries(mistakes))
+    assert.equal((parseFilter(filter) as { mistake?: string }).mistake, mistake)
 })
 
 test('the matching fields and texts are marked', () => {

@@ -1,10 +1,12 @@
+import { FieldPath } from './field-path.ts'
+import { unquoted } from './fields.ts'
 import { folded, hasInvisible } from './fold.ts'
-import { unquoted } from './json.ts'
+import { Pattern } from './pattern.ts'
 
-export type Comparison = ':' | '>' | '>=' | '<' | '<='
+export const FILTER_CHARACTERS_MAX = 1_024
+export const FILTER_TERMS_MAX = 16
 
-/** Folded text, split at each `*`. */
-export type Pattern = readonly string[]
+type Comparison = ':' | '>' | '>=' | '<' | '<='
 
 /** One condition. A record passes a filter if it meets all of them. */
 export interface Term {
@@ -14,6 +16,8 @@ export interface Term {
   readonly subject: 'text' | 'key' | 'field'
   /** The folded path of the field. */
   readonly name: string
+  /** Set for a field. */
+  readonly path?: FieldPath
   readonly comparison: Comparison
   /** The operand, as the user wrote it. */
   readonly operand: string
@@ -26,8 +30,10 @@ export interface Term {
   readonly isNegated: boolean
 }
 
-/** `mistake` tells the user what to write instead. */
-export type ParsedFilter = { readonly terms: readonly Term[] } | { readonly mistake: string }
+/** `mistake` tells the user what to write instead. `position` is the character where it is, counted from 1. */
+export type ParsedFilter =
+  | { readonly terms: readonly Term[] }
+  | { readonly mistake: string; readonly position: number }
 
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`
 /** A line that was copied from JSON is one word, despite the space after its colon. */
@@ -38,21 +44,27 @@ const OR_TEXT = 'To search for this text, put it in quotes.'
 
 /** Parses `delay>60 origin:ORD -destination:PHX key:LIT header.source:usgs "some text"`. It never runs code. */
 export function parseFilter(text: string): ParsedFilter {
+  const mistakeAt = (index: number, mistake: string) => ({ mistake, position: index + 1 })
+  if (text.length > FILTER_CHARACTERS_MAX)
+    return mistakeAt(
+      FILTER_CHARACTERS_MAX,
+      `A filter has at most ${FILTER_CHARACTERS_MAX} characters. Write * for a part of a long value.`,
+    )
+  const words = [...text.matchAll(WORD)]
+  const quote = words.find(([word]) => word === '"')
+  if (quote !== undefined) return mistakeAt(quote.index, 'A quote is not closed. Add the second ".')
   const terms: Term[] = []
-  const words: string[] = text.match(WORD) ?? []
-  if (words.includes('"')) return { mistake: 'A quote is not closed. Add the second ".' }
-  for (const word of words) {
+  for (const { 0: word, index } of words) {
+    if (terms.length === FILTER_TERMS_MAX)
+      return mistakeAt(
+        index,
+        `A filter has at most ${FILTER_TERMS_MAX} terms. Put words that belong together in quotes.`,
+      )
     const term = parseTerm(word, words.length === 1)
-    if (typeof term === 'string') return { mistake: term }
+    if (typeof term === 'string') return mistakeAt(index, term)
     terms.push(term)
   }
   return { terms }
-}
-
-/** No terms if the filter has a mistake. */
-export function termsOf(filter: string): readonly Term[] {
-  const parsed = parseFilter(filter)
-  return 'terms' in parsed ? parsed.terms : []
 }
 
 /** Returns a sentence if the word is not a term. */
@@ -89,7 +101,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   if (/^[<>]/.test(operand)) return `Write ${field}${operand} to compare. ${OR_TEXT}`
   const comparison = sign === '=' || sign === '==' ? ':' : (sign as Comparison)
   // Text with a wildcard would match far beyond the field.
-  const texts = rest.includes('*') ? [] : [[folded(rest, common.keepsInvisible)]]
+  const texts = rest.includes('*') ? [] : [new Pattern([folded(rest, common.keepsInvisible)])]
   return { ...common, ...subjectOf(field), comparison, operand, patterns: read(operand), texts }
 }
 
@@ -98,23 +110,13 @@ function patternsOf(operand: string, keepsInvisible: boolean): Pattern[] {
   const parts = (isQuoted ? operand.slice(1, -1) : operand).split('*')
   const hasEscapes = isQuoted && operand.includes('\\')
   const readings = hasEscapes ? [parts.map((part) => unquoted(`"${part}"`)), parts] : [parts]
-  return readings.map((reading) => reading.map((part) => folded(part, keepsInvisible)))
+  return readings.map((reading) => new Pattern(reading.map((part) => folded(part, keepsInvisible))))
 }
 
 /** A field that is itself called `key` is written in quotes. Paths in the style of jq and JSONPath also work. */
-function subjectOf(field: string): Pick<Term, 'subject' | 'name'> {
+function subjectOf(field: string): Pick<Term, 'subject' | 'name' | 'path'> {
   if (field.toLowerCase() === 'key') return { subject: 'key', name: '' }
   const path = field.startsWith('"') ? unquoted(field) : field.replaceAll(/^\$?\.|\[\*?\]/g, '')
-  return { subject: 'field', name: folded(path) }
-}
-
-/** The term that finds this value, in a field or else in the key. */
-export function termFor(path: string | undefined, value: string): string {
-  const isBare = (text: string) => /^\w[\w.@/+-]*$/.test(text)
-  const quoted = (text: string) =>
-    JSON.stringify(text).replaceAll(/[*\p{C}]|(?! )\p{Z}/gu, (found) =>
-      found.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
-    )
-  const name = path === undefined ? 'key' : isBare(path) && path.toLowerCase() !== 'key' ? path : quoted(path)
-  return `${name}:${isBare(value) ? value : quoted(value)}`
+  const name = folded(path)
+  return { subject: 'field', name, path: new FieldPath(name) }
 }

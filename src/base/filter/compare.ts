@@ -1,0 +1,50 @@
+const NUMBER = /^[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?$/
+const INTEGER = /^-?\d+$/
+const DATE = /^\d{4}([-/])\d\d(?:\1\d\d|$)/
+const INSTANT = /^(\d{4}-\d\d-\d\d)[t ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:z|([+-]\d\d):?(\d\d))$/
+
+/**
+ * Orders two folded texts as times, numbers or texts. NaN if a number is compared with text, so that `delay>60` does not
+ * match `"delay":null`. `isAfter` says that the comparison is `>`.
+ */
+export function compareToOperand(value: string, operand: string, isAfter: boolean): number {
+  // An id such as 123e4567 is also a number, but too large to compute with.
+  if (value === operand) return 0
+  if (DATE.test(operand)) return compareTimes(value, operand, isAfter)
+  const isNumber = NUMBER.test(operand)
+  if (NUMBER.test(value) !== isNumber) return Number.NaN
+  if (!isNumber) return value < operand ? -1 : 1
+  const difference = Number(value) - Number(operand)
+  // Two long ids can round to the same floating-point number.
+  const mayBeRounded = !difference && INTEGER.test(value) && INTEGER.test(operand)
+  return mayBeRounded ? compareDigits(value, operand) : difference
+}
+
+/** For integers that are both zero or have the same sign. BigInt would take seconds to read millions of digits. */
+function compareDigits(value: string, operand: string): number {
+  const [left, right] = [value.replace(/^-?0*/, ''), operand.replace(/^-?0*/, '')]
+  const order = left.length - right.length || (left === right ? 0 : left < right ? -1 : 1)
+  return value.startsWith('-') ? -order : order
+}
+
+/**
+ * No time zone of a machine plays a part. If both times name their zone, they are instants. Otherwise they count as they
+ * are written: a day or a minute equals every time within it, but `>` counts from its start. Seconds and milliseconds
+ * since 1970 are written in UTC.
+ */
+function compareTimes(value: string, operand: string, isAfter: boolean): number {
+  const isEpoch = /^\d{10}(?:\d{3})?$/.test(value)
+  const time = isEpoch ? new Date(Number(value.padEnd(13, '0'))).toISOString().toLowerCase() : value
+  if (!DATE.test(time)) return Number.NaN
+  if (INSTANT.test(operand) && INSTANT.test(time)) return instantMs(time) - instantMs(operand)
+  const plain = (text: string) => text.replaceAll('/', '-').replace(/^(.{10}) /, '$1t')
+  const wanted = plain(operand).replace(/(:\d\d|\.\d+)z$/, '$1')
+  const start = plain(time.slice(0, wanted.length + (isAfter ? 1 : 0)))
+  return start === wanted ? 0 : start < wanted ? -1 : 1
+}
+
+/** Date.parse gets the one format that every runtime reads alike. */
+function instantMs(text: string): number {
+  const [, day, time, hours = '+00', minutes = '00'] = INSTANT.exec(text)!
+  return Date.parse(`${day}T${time!.slice(0, 12)}${hours}:${minutes}`)
+}

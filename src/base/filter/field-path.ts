@@ -1,0 +1,47 @@
+import { folded } from './fold.ts'
+import type { FilterSteps } from './steps.ts'
+
+/** One bit for each. Of a longer path, the last names count. */
+const NAMES_MAX = 30
+const NAME_STEPS = 8
+
+/** How the names that lead to a value relate to a path. Its size does not grow with the depth of the value. */
+export interface PathProgress {
+  /** `exact`: they begin with the path. `deeper`: they have it further down. */
+  readonly found: 'exact' | 'deeper' | undefined
+  readonly depth: number
+  /** Bit n is set if they end with the first n + 1 names of the path. */
+  readonly ends: number
+}
+
+export const PATH_START: PathProgress = { found: undefined, depth: 0, ends: 0 }
+
+/** The path of a term, such as `customer.name`. A dot inside a name of the record counts as a step down too. */
+export class FieldPath {
+  readonly #length: number
+  /** For each name, a bit for each of its places in the path. */
+  readonly #places = new Map<string, number>()
+
+  constructor(foldedPath: string) {
+    const names = foldedPath.split('.').slice(-NAMES_MAX)
+    this.#length = names.length
+    for (const [index, name] of names.entries())
+      this.#places.set(name, (this.#places.get(name) ?? 0) | (1 << index))
+  }
+
+  enter(parent: PathProgress, name: string, steps: FilterSteps): PathProgress {
+    if (parent.found !== undefined) return parent
+    const text = folded(name, false, steps)
+    let { depth, ends } = parent
+    for (let start = 0, end; start <= text.length; start = end + 1) {
+      steps.take(NAME_STEPS)
+      end = text.indexOf('.', start)
+      if (end < 0) end = text.length
+      depth++
+      ends = ((ends << 1) | 1) & (this.#places.get(text.slice(start, end)) ?? 0)
+      if (ends >> (this.#length - 1) !== 0)
+        return { found: depth === this.#length ? 'exact' : 'deeper', depth, ends }
+    }
+    return { found: undefined, depth, ends }
+  }
+}
