@@ -5406,7 +5406,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the caller may do.
           example:
@@ -5548,9 +5548,9 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
-          description: "A subset of the key’s grants. Default: all of them."
+          description: "A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them."
           example:
             - read:orders-*
         subject:
@@ -5602,7 +5602,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -5647,7 +5647,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -5691,7 +5691,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -5729,7 +5729,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -5772,7 +5772,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -5813,7 +5813,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: Replaces all grants.
           example:
@@ -6035,14 +6035,14 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: What a matching caller may do. `{sub}` stands for its subject.
         within:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: The claim lists grants, and each counts if these cover it.
         limits:
@@ -6952,7 +6952,7 @@ paths:
       tags:
         - records
       summary: "Append one record: the body is the value"
-      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -7127,7 +7127,7 @@ paths:
       tags:
         - records
       summary: Append up to 1,000 records
-      description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+      description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -7213,7 +7213,7 @@ paths:
       tags:
         - records
       summary: Append a stream of records, one per line
-      description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.'
+      description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.'
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9485,6 +9485,7 @@ paths:
         - batch-too-large
         - unsupported-media-type
         - invalid-config
+        - upgrade-unfinished
       requestBody:
         required: false
         content:

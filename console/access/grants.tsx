@@ -5,8 +5,10 @@ import { Icon } from '../ui/icon.tsx'
 import {
   effectOf,
   grantWords,
+  isKeyPattern,
   isPattern,
   PURPOSES,
+  takesKeys,
   takesTopics,
   type Permission,
   type Purpose,
@@ -51,17 +53,17 @@ export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
         const { purpose } = permission
         const change = (part: Partial<Permission>) =>
           onChange(permissions.with(at, { ...permission, ...part }))
-        const pattern = (field: 'topics' | 'groups', noun: string) => (
+        const pattern = (field: 'topics' | 'groups' | 'keys', noun: string, isValid = isPattern) => (
           <input
             class="input mono"
             aria-label={`${noun} ${at + 1}`}
-            placeholder={noun.toLowerCase()}
+            placeholder={field === 'keys' ? 'any record key' : noun.toLowerCase()}
             list={field === 'topics' ? 'topic-names' : undefined}
             autocomplete="off"
             autocapitalize="off"
             spellcheck={false}
-            aria-invalid={permission[field] !== '' && !isPattern(permission[field])}
-            value={permission[field]}
+            aria-invalid={Boolean(permission[field]) && !isValid(permission[field]!)}
+            value={permission[field] ?? ''}
             onInput={(event) => change({ [field]: event.currentTarget.value.trim() })}
           />
         )
@@ -79,6 +81,7 @@ export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
                 ))}
               </select>
               {takesTopics(purpose) && pattern('topics', 'Topic')}
+              {takesKeys(purpose) && pattern('keys', 'Record key', isKeyPattern)}
               {purpose === 'work' && <label>in group {pattern('groups', 'Group')}</label>}
             </div>
             {permissions.length > 1 && (

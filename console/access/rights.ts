@@ -1,4 +1,9 @@
-import { GRANT, may, type Grant } from '../../src/services/access/grants.ts'
+import { GRANT, may, partsOfGrant, type Grant } from '../../src/services/access/grants.ts'
+import {
+  KEY_PATTERN_BYTES_MAX,
+  patternOfKey,
+  type KeyPattern,
+} from '../../src/services/access/key-patterns.ts'
 import { listText, plural } from '../ui/format.ts'
 
 /** What a key can be for, in the words of its user. `work` takes two grants, which are easy to get wrong. */
@@ -20,6 +25,8 @@ export interface Permission {
   /** A name, or a prefix and `*`. */
   readonly topics: string
   readonly groups: string
+  /** Empty for all records. */
+  readonly keys?: KeyPattern
 }
 
 const CLUSTER_WIDE: Partial<Record<Purpose, string>> = {
@@ -30,12 +37,14 @@ const CLUSTER_WIDE: Partial<Record<Purpose, string>> = {
 
 export const takesTopics = (purpose: Purpose): boolean => CLUSTER_WIDE[purpose] === undefined
 
+export const takesKeys = (purpose: Purpose): boolean => purpose === 'read' || purpose === 'produce'
+
 export function grantsOf(permissions: readonly Permission[]): Grant[] {
-  const grants = permissions.flatMap(({ purpose, topics, groups }) =>
+  const grants = permissions.flatMap(({ purpose, topics, groups, keys = '' }) =>
     purpose === 'work'
       ? [`read:${topics}`, `join:${groups}`]
       : takesTopics(purpose)
-        ? `${purpose}:${topics}`
+        ? `${purpose}:${topics}${takesKeys(purpose) && keys !== '' ? `/${keys}` : ''}`
         : purpose,
   )
   return [...new Set(grants)]
@@ -43,19 +52,20 @@ export function grantsOf(permissions: readonly Permission[]): Grant[] {
 
 /** The reverse of `grantsOf`. A `join` applies to every topic that the key may read, so any of them can go with it. */
 export function permissionsOf(grants: readonly Grant[]): Permission[] {
-  const parts = grants.map((grant) => grant.split(':') as [right: Purpose | 'join', pattern?: string])
-  const [, read = ''] = parts.find(([right]) => right === 'read') ?? []
-  const joins = parts.some(([right]) => right === 'join')
+  const parts = grants.map(partsOfGrant)
+  const read = parts.find(({ right, keys }) => right === 'read' && keys === undefined)
+  const joins = parts.some(({ right }) => right === 'join')
   return parts
-    .filter(([right, pattern]) => !(joins && right === 'read' && pattern === read))
-    .map(([right, pattern = '']) =>
+    .filter((part) => !(joins && part === read))
+    .map(({ right, name = '', keys = '' }) =>
       right === 'join'
-        ? { purpose: 'work', topics: read, groups: pattern }
-        : { purpose: right, topics: pattern, groups: '' },
+        ? { purpose: 'work', topics: read?.name ?? '', groups: name }
+        : { purpose: right, topics: name, groups: '', keys },
     )
 }
 
-export const isPattern = (text: string): boolean => GRANT.test(`read:${text}`)
+export const isPattern = (text: string): boolean => GRANT.test(`manage:${text}`)
+export const isKeyPattern = (text: string): boolean => GRANT.test(`read:t/${text}`)
 
 const TOPIC_EFFECTS: Partial<Record<Purpose, string>> = {
   work: 'Reads the topic as a worker or consumer of that group.',
@@ -63,8 +73,23 @@ const TOPIC_EFFECTS: Partial<Record<Purpose, string>> = {
 }
 
 /** What a line of the form allows now. `existing` has the names of all topics, if they are known. */
-export function effectOf({ purpose, topics }: Permission, existing: readonly string[] | undefined): string {
-  return CLUSTER_WIDE[purpose] ?? `${TOPIC_EFFECTS[purpose] ?? ''} ${coverageOf(topics, existing)}`.trim()
+export function effectOf(
+  { purpose, topics, keys = '' }: Permission,
+  existing: readonly string[] | undefined,
+): string {
+  const effect = takesKeys(purpose) ? keysEffect(keys) : (TOPIC_EFFECTS[purpose] ?? '')
+  return CLUSTER_WIDE[purpose] ?? `${effect} ${coverageOf(topics, existing)}`.trim()
+}
+
+function keysEffect(keys: KeyPattern): string {
+  if (keys === '') return ''
+  if (keys === '*') return 'For all records, leave the key empty.'
+  const [stem, star] = keys.endsWith('*') ? [keys.slice(0, -1), '*'] : [keys, '']
+  if (isKeyPattern(keys)) return `Only records whose key ${star === '' ? 'is' : 'begins with'} “${stem}”.`
+  const encoded = patternOfKey(stem) + star
+  return isKeyPattern(encoded)
+    ? `Write this key as “${encoded}”.`
+    : `A key may have ${KEY_PATTERN_BYTES_MAX} bytes here.`
 }
 
 function coverageOf(topics: string, existing: readonly string[] | undefined): string {

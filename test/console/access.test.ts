@@ -17,6 +17,7 @@ test('the form of a key keeps all of its grants, and adds none', () => {
     ['admin'],
     ['observe', 'read:*', 'manage:tmp-*'],
     ['join:a', 'read:orders', 'join:b*', 'read:stock', 'produce:orders'],
+    ['read:orders/ada', 'read:orders', 'join:a', 'produce:orders-*/eu%2F*'],
   ])
     assert.deepEqual(grantsOf(permissionsOf(grants)).sort(), grants.toSorted())
 })
@@ -27,6 +28,12 @@ test('a pattern says which topics it covers, but only if all topics are known', 
   assert.equal(effect('o*', ['orders', 'offers', 'stock']), 'Covers orders and offers, and later ones.')
   assert.equal(effect('order', ['orders']), 'No topic has this name yet.')
   assert.equal(effect('order'), '')
+})
+
+test('a line says which record keys it covers, and how to write one', () => {
+  const effect = (keys: string) => effectOf({ purpose: 'read', topics: 't', groups: '', keys }, undefined)
+  assert.equal(effect('eu.*'), 'Only records whose key begins with “eu.”.')
+  assert.equal(effect('ada@example.com'), 'Write this key as “ada%40example.com”.')
 })
 
 test('the summary counts expired and expiring keys, and mentions public topics', () => {

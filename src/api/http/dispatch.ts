@@ -184,7 +184,7 @@ export class Dispatcher {
       const match = method === request.method ? pattern.exec(exchange.path) : null
       if (match === null) continue
       // A produce writes all its headers at once, which is faster.
-      if (endpoint.route.access !== 'produce') setCommonHeaders(exchange.outgoing, exchange)
+      if (endpoint.route.access !== 'produce-keys') setCommonHeaders(exchange.outgoing, exchange)
       const waiting = steps.admit(exchange, match.slice(1))
       return waiting?.then(() => steps.read(exchange, endpoint.serve)) ?? steps.read(exchange, endpoint.serve)
     }

@@ -99,7 +99,7 @@ export class Steps {
 /** Streams and ingests are slowed down later instead of being rejected. */
 function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'] {
   if (body === 'record' || body === 'batch') return 'produceBytesPerSecond'
-  const isRead = (access === 'read' || access === 'consume') && body === undefined && isStream !== true
+  const isRead = ['read', 'read-keys', 'consume'].includes(access) && body === undefined && isStream !== true
   return isRead ? 'readBytesPerSecond' : undefined
 }
 

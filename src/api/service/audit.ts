@@ -6,7 +6,14 @@ import { Refusal } from '../../services/access/requirements.ts'
 import { ClientGone, type AccessRule, type Caller } from './caller.ts'
 
 /** Operations with these rules only move records, or create credentials that are not stored. */
-const ROUTINE_RULES: readonly AccessRule[] = ['produce', 'consume', 'credentials', 'anyone', 'public']
+const ROUTINE_RULES: readonly AccessRule[] = [
+  'produce',
+  'produce-keys',
+  'consume',
+  'credentials',
+  'anyone',
+  'public',
+]
 const REFUSAL_CODES: readonly ErrorCode[] = ['unauthenticated', 'token-expired', 'forbidden', 'rate-limited']
 /** Input that was rejected may contain anything, such as a private key, so it is not copied. */
 const INVALID_INPUT = /^(?:malformed|unknown|invalid|unsupported)-|-too-large$|^not-enough-brokers$/

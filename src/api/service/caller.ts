@@ -162,13 +162,14 @@ export class Caller implements Arrival {
   }
 
   /**
-   * Checks a need. While no credentials change, repeating a check costs four comparisons, so it does not notice expiry.
+   * Checks a need. While no credentials change, repeating a check costs five comparisons, so it does not notice expiry.
    * Errors: those of `authorizeAgain`.
    */
   authorize(need: Need): void {
     if (this.#changeCount !== this.service.longRequests.changeCount) return this.authorizeAgain(need)
     const granted = this.#granted
-    if (granted?.rule === need.rule && granted.topic === need.topic && granted.group === need.group) return
+    const isSameRule = granted?.rule === need.rule && granted.keys === need.keys
+    if (isSameRule && granted.topic === need.topic && granted.group === need.group) return
     checkNeed(this.#principal, need)
     this.#granted = need
   }

@@ -81,7 +81,7 @@ function enter(
   else if (audit === 'secret-use') auditSecretUse(caller)
   if (isStranger(principal) || (isFree && principal.limits.requestsPerSecond !== undefined))
     return strangersTurn(service, caller)
-  if (need.rule === 'produce') return undefined
+  if (need.rule === 'produce-keys') return undefined
   return service.requestTurns.enter(1, account.turn)?.then(() => {
     if (account.isEnded) throw new ClientGone('The client went away while its request waited.')
     if (!isFree) caller.authorizeAgain(need)

@@ -1,4 +1,5 @@
 import { RESERVED_TOPIC_PREFIX } from '../../base/topic.ts'
+import { ENCODED_BYTE, includesKeys, KEY_PATTERN_BYTES_MAX, type KeyPattern } from './key-patterns.ts'
 
 /** These rights apply to the names that a pattern covers: `join` to consumer groups, the others to topics. */
 export const NAMED_RIGHTS = ['read', 'produce', 'manage', 'join'] as const
@@ -13,26 +14,55 @@ export function isNamedRight(right: Right): right is NamedRight {
 }
 
 /**
- * A right as text: `admin`, `read:orders` or `read:orders-*`. Commands, JSON, `scope` claims and errors all use this
- * form. Grants only allow, so their order has no meaning, and one more grant never takes anything away.
+ * A right as text: `admin`, `read:orders` or `read:orders-*`. A key grant, such as `read:orders/ada`, gives `read` or
+ * `produce` for some record keys only. Commands, JSON, `scope` claims and errors all use this form. Grants only allow, so
+ * their order has no meaning, and one more grant never takes anything away.
  */
 export type Grant = string
 
 export const GRANTS_MAX = 100
-export const GRANT = /^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$/
+const NAME_PATTERN = '(?:[\\w.-]{1,249}\\*?|\\*)'
+/** The source of a regular expression for a key grant up to its key. */
+export const KEY_GRANT_START = `(?:read|produce):${NAME_PATTERN}/`
+export const GRANT = new RegExp(
+  `^(?:observe|operate|admin|(?:read|produce|manage|join):${NAME_PATTERN}|` +
+    `${KEY_GRANT_START}${ENCODED_BYTE}{1,${KEY_PATTERN_BYTES_MAX}}\\*?)$`,
+)
 export const GRANT_HINT =
   'A grant is admin, operate, observe, or one of read, produce, manage and join with a name or a prefix, ' +
-  'such as read:orders or produce:orders-*.'
+  'such as read:orders or produce:orders-*. For some record keys only, write read:orders/ada or produce:orders/eu.*, ' +
+  'with every byte of the key as %XX in capitals, except letters, digits and ._~-, which stay as they are.'
 
-/** Whether the grants give `right`, on `name` if the right needs one. Every access decision comes down to this function. */
+export function isKeyGrant(grant: Grant): boolean {
+  return grant.includes('/')
+}
+
+export function partsOfGrant(grant: Grant): { right: Right; name?: string; keys?: KeyPattern } {
+  const [right, name, keys] = grant.split(/[:/]/)
+  return { right: right as Right, ...(name !== undefined && { name }), ...(keys !== undefined && { keys }) }
+}
+
+/** Whether the grants give `right`, on all of `name` if the right needs one. Key grants never count here. */
 export function may(grants: readonly Grant[], right: Right, name = ''): boolean {
   for (const grant of grants) {
     if (grant === 'admin') return true
     if (right === 'observe' && grant === 'operate') return true
     if (!grant.startsWith(right)) continue
-    if (grant.length === right.length || matches(grant.slice(right.length + 1), name)) return true
+    if (grant.length === right.length) return true
+    if (matches(grant.slice(right.length + 1), name) && !grant.includes('/')) return true
   }
   return false
+}
+
+/** The record keys of a topic for which key grants give `right`. Ask `may` first, because a grant for the topic is not listed. */
+export function grantedKeys(grants: readonly Grant[], right: Right, topic: string): KeyPattern[] {
+  const patterns: KeyPattern[] = []
+  for (const grant of grants) {
+    const slash = grant.indexOf('/')
+    if (slash !== -1 && grant.startsWith(right) && matches(grant.slice(right.length + 1, slash), topic))
+      patterns.push(grant.slice(slash + 1))
+  }
+  return patterns
 }
 
 /** A pattern covers an internal topic only if it spells out the reserved prefix, so `read:*` excludes the audit log. */
@@ -45,23 +75,44 @@ function matches(pattern: string, name: string): boolean {
 /** Whether the grants allow everything that `grant` allows. */
 export function covers(grants: readonly Grant[], grant: Grant): boolean {
   // A pattern can be tested like a name: only a pattern that is at least as wide matches its asterisk.
-  const [right, pattern] = grant.split(':')
-  return may(grants, right as Right, pattern)
+  const { right, name = '', keys } = partsOfGrant(grant)
+  if (may(grants, right, name)) return true
+  return keys !== undefined && grantedKeys(grants, right, name).some((own) => includesKeys(own, keys))
 }
 
-/** The grants that allow only what both lists allow. Two patterns overlap only if one covers the other. */
+/** The grants that allow exactly what both lists allow. */
 export function intersect(one: readonly Grant[], other: readonly Grant[]): Grant[] {
-  const common = [
+  const common = new Set([
     ...one.filter((grant) => covers(other, grant)),
     ...other.filter((grant) => covers(one, grant)),
-  ]
-  return [...new Set(common)]
+  ])
+  // A token is covered by its key when it is created, so its holder cannot make this product large.
+  const [oneRest, otherRest] = [one, other].map((grants) => grants.filter((grant) => !common.has(grant)))
+  for (const grant of [...overlaps(oneRest!, otherRest!), ...overlaps(otherRest!, oneRest!)])
+    common.add(grant)
+  return [...common]
 }
 
-/** The patterns of the grants that give one of these rights. */
+/**
+ * Two patterns overlap only if one includes the other. So two grants overlap without one covering the other only if one has
+ * fewer keys and the other fewer topics, like `read:orders-*` for the key `ada`, and `read:orders-eu`.
+ */
+function overlaps(withFewerKeys: readonly Grant[], withFewerTopics: readonly Grant[]): Grant[] {
+  return withFewerKeys.filter(isKeyGrant).flatMap((grant) => {
+    const { right, name, keys } = partsOfGrant(grant)
+    return withFewerTopics
+      .map(partsOfGrant)
+      .filter(
+        (each) => each.right === right && matches(name!, each.name!) && includesKeys(each.keys ?? '*', keys!),
+      )
+      .map((each) => `${right}:${each.name}/${keys}`)
+  })
+}
+
+/** The patterns of the grants that give one of these rights on whole topics or groups. */
 export function patternsOf(grants: readonly Grant[], rights: readonly Right[]): string[] {
   return grants.flatMap((grant) => {
-    const [right, pattern] = grant.split(':')
-    return pattern !== undefined && rights.includes(right as Right) ? [pattern] : []
+    const { right, name, keys } = partsOfGrant(grant)
+    return name !== undefined && keys === undefined && rights.includes(right) ? [name] : []
   })
 }

@@ -33,7 +33,7 @@ export interface Access {
    * confirms the change only after that. Returns a function that unsubscribes.
    */
   onChange(listener: ChangeListener): () => void
-  /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
+  /** Errors: 'forbidden', 'invalid-field', 'invalid-config', 'upgrade-unfinished'. */
   createToken(principal: Principal, spec: TokenSpec): SignedToken
   /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
   createLogin(principal: Principal): SignedToken

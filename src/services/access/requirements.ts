@@ -1,5 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
-import { isNamedRight, may, type Grant, type Right } from './grants.ts'
+import { GRANT, grantedKeys, isNamedRight, may, type Grant, type Right } from './grants.ts'
+import { includesKeys, type KeyPattern } from './key-patterns.ts'
 import { ANONYMOUS, type Principal } from './principal.ts'
 
 /**
@@ -10,6 +11,8 @@ export const REQUIREMENTS = {
   'see-topic': [['read'], ['produce'], ['manage'], ['observe']],
   read: [['read']],
   produce: [['produce']],
+  'read-keys': [['read']],
+  'produce-keys': [['produce']],
   manage: [['manage']],
   consume: [['read', 'join']],
   'create-group': [['read', 'join'], ['manage']],
@@ -25,15 +28,30 @@ export const REQUIREMENTS = {
 
 export type Requirement = keyof typeof REQUIREMENTS
 
+/** Only these requirements are met by a key grant. An operation that names one must keep the caller to its keys. */
+export function acceptsKeyGrants(requirement: string): requirement is 'read-keys' | 'produce-keys' {
+  return requirement === 'read-keys' || requirement === 'produce-keys'
+}
+
 /** The names that a request refers to. They need not exist, and they are not validated yet. */
 export interface Target {
   readonly topic?: string | undefined
   readonly group?: string | undefined
+  /** If the requirement accepts key grants: the record keys that they must include. Without it, any key will do. */
+  readonly keys?: readonly KeyPattern[] | undefined
 }
 
 export function permits(grants: readonly Grant[], requirement: Requirement, target: Target = {}): boolean {
   const alternatives: readonly (readonly Right[])[] = REQUIREMENTS[requirement]
-  return alternatives.some((rights) => rights.every((right) => may(grants, right, nameFor(right, target))))
+  if (alternatives.some((rights) => rights.every((right) => may(grants, right, nameFor(right, target)))))
+    return true
+  if (!acceptsKeyGrants(requirement)) return false
+  const own = grantedKeys(grants, REQUIREMENTS[requirement][0][0], target.topic ?? '')
+  return own.length > 0 && firstBeyond(own, target) === undefined
+}
+
+function firstBeyond(own: readonly KeyPattern[], { keys = [] }: Target): KeyPattern | undefined {
+  return keys.find((wanted) => !own.some((pattern) => includesKeys(pattern, wanted)))
 }
 
 /**
@@ -53,6 +71,12 @@ export function missingGrants(
 ): Grant[] {
   if (permits(grants, requirement, target)) return []
   const rights: readonly Right[] = REQUIREMENTS[requirement][0]
+  if (acceptsKeyGrants(requirement) && target.keys !== undefined) {
+    const [right] = REQUIREMENTS[requirement][0]
+    // One is enough, because the list goes into a header. No key grant can name an empty or a very long key.
+    const grant = `${grantOf(right, target)}/${firstBeyond(grantedKeys(grants, right, target.topic ?? ''), target) ?? ''}`
+    if (GRANT.test(grant)) return [grant]
+  }
   return rights
     .filter((right) => !may(grants, right, nameFor(right, target)))
     .map((right) => grantOf(right, target))
@@ -68,14 +92,14 @@ export class Refusal extends SynodError {
   readonly principal: Principal
   readonly missing: readonly Grant[]
 
-  constructor(principal: Principal, missing: readonly Grant[]) {
+  constructor(principal: Principal, missing: readonly Grant[], hint?: string) {
     const grants = `the grant${missing.length === 1 ? '' : 's'} ${missing.join(' and ')}`
     const [code, detail] =
       principal.id === ANONYMOUS
         ? (['unauthenticated', 'The request needs credentials, but has none.'] as const)
         : (['forbidden', `The request needs ${grants}, which '${principal.name}' does not have.`] as const)
     super(code, detail, {
-      hint: principal.whyClosed ?? rulesHint(principal),
+      hint: hint ?? principal.whyClosed ?? rulesHint(principal),
       facts: { scope: missing.join(' ') },
     })
     this.principal = principal

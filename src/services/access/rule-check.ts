@@ -1,7 +1,7 @@
 import { claimNameOf, isWordList } from './claim-values.ts'
 import { covers, GRANT } from './grants.ts'
 import { CERTIFICATE_CLAIMS, type IssuerSpec, type Rule } from './issuers.ts'
-import { fitsName, PLACEHOLDER } from './rules.ts'
+import { PLACEHOLDER, whyUnfit } from './rules.ts'
 
 /** What is wrong with a rule, as the rest of a sentence, and how to correct it. */
 export type Flaw = readonly [what: string, hint: string]
@@ -33,7 +33,8 @@ function claimFlaw(claim: string, { kind }: IssuerSpec): Flaw | undefined {
   return undefined
 }
 
-function valueFlaw({ claim, value, grants = [], within = [] }: Rule, issuer: IssuerSpec): Flaw | undefined {
+function valueFlaw(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
+  const { claim, value, within = [] } = rule
   if (value === undefined) return undefined
   const isPrefix = value.endsWith('*')
   const text = isPrefix ? value.slice(0, -1) : value
@@ -54,11 +55,11 @@ function valueFlaw({ claim, value, grants = [], within = [] }: Rule, issuer: Iss
   if (issuer.kind === 'certificate') return undefined
   if (claim === 'iss' && !(isPrefix ? issuer.issuer.startsWith(text) : issuer.issuer === text))
     return ['`iss` always equals `issuer`', 'Leave out `value` to match every caller.']
-  const needsSubject = [...grants, ...within].some((grant) => grant.includes(PLACEHOLDER))
-  if (needsSubject && claim === (issuer.subjectClaim ?? 'sub') && text !== '' && !fitsName(text))
+  const why = claim === (issuer.subjectClaim ?? 'sub') && text !== '' ? whyUnfit(rule, text) : undefined
+  if (why !== undefined)
     return [
       `a subject such as '${value}' cannot replace {sub}`,
-      'That needs 1 to 64 letters, digits, _ or -. Write the names out, or choose another `subjectClaim`.',
+      `It ${why}. Write the names out, or choose another \`subjectClaim\`.`,
     ]
   return undefined
 }

@@ -2,7 +2,7 @@ import { suggestName } from '../../base/did-you-mean.ts'
 import { claimAt, claimNameOf, isObject, pathOf, valuesOf } from './claim-values.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { Principal } from './principal.ts'
-import { fitsName, grantsOf, isMatch, matchingValues, PLACEHOLDER } from './rules.ts'
+import { grantsOf, isMatch, matchingValues, whyUnfit } from './rules.ts'
 import type { Claims, Scalar, Statement } from './statement.ts'
 
 export const RULE_OUTCOMES = [
@@ -50,13 +50,11 @@ export function explainRules({ identity }: Principal, issuers: readonly Issuer[]
 function whatItGives(rule: Rule, values: readonly Scalar[], { subject }: Statement): Finding {
   const grants = grantsOf(rule, values, subject)
   const gives = grants.length === 0 ? '' : `It gives ${listed(grants)}.`
-  const needsSubject = [rule.grants ?? [], rule.within ?? []]
-    .flat()
-    .some((each) => each.includes(PLACEHOLDER))
-  if (needsSubject && !fitsName(subject))
+  const why = whyUnfit(rule, subject)
+  if (why !== undefined)
     return [
       'subject-unfit',
-      `Its grants with {sub} are left out, because your subject ${listed([subject])} is not 1 to 64 letters, digits, _ or -. ${gives}`.trim(),
+      `Its grants with {sub} are left out, because your subject ${listed([subject])} ${why}. ${gives}`.trim(),
     ]
   if (grants.length === 0 && rule.within !== undefined)
     return ['not-within', `Your claim has ${listed(values)}, but no grant that the rule allows.`]

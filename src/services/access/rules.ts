@@ -1,16 +1,18 @@
 import { SynodError } from '../../base/errors.ts'
 import { valuesOf } from './claim-values.ts'
-import { covers, GRANT, intersect, type Grant } from './grants.ts'
+import { covers, GRANT, intersect, isKeyGrant, KEY_GRANT_START, type Grant } from './grants.ts'
 import type { Issuer, Rule } from './issuers.ts'
+import { bytesOfPattern, ENCODED_BYTE, patternOfKey } from './key-patterns.ts'
 import type { CertificateIdentity, JwtIdentity, Scalar, Statement } from './statement.ts'
 import type { Limits, Principal } from './principal.ts'
 
 /**
- * A grant of a rule. `{sub}` follows a dot, and precedes a dot or the end. Otherwise the grant of `ann` could cover the
- * topics of `anna`, and a subject could name any topic by itself.
+ * A grant of a rule. In a name, `{sub}` follows a dot, and precedes a dot or the end. Otherwise the grant of `ann` could cover
+ * the topics of `anna`, and a subject could name any topic by itself. In a key, it may be anywhere but right before `*`.
  */
 export const RULE_GRANT = new RegExp(
-  `${GRANT.source}|^(?:read|produce|manage|join):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$`,
+  `${GRANT.source}|^(?:read|produce|manage|join):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$|` +
+    `^${KEY_GRANT_START}${ENCODED_BYTE}{0,60}\\{sub\\}(?:${ENCODED_BYTE}{1,60}\\*?)?$`,
 )
 export const PLACEHOLDER = '{sub}'
 /** Has no dot and no asterisk, so it cannot reach into the names of another subject. */
@@ -71,16 +73,38 @@ export function isMatch(pattern: string, value: string): boolean {
 
 /** What a rule gives to a caller whose `values` match it. */
 export function grantsOf(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
-  return [...filledIn(rule.grants, subject), ...namedGrants(rule, values, subject)]
+  return [...filledIn(rule, rule.grants, subject), ...namedGrants(rule, values, subject)]
 }
 
-export function fitsName(subject: string): boolean {
-  return SUBJECT_IN_NAME.test(subject)
+/** Why the subject cannot replace `{sub}` in some grant of the rule, as the rest of a sentence about the subject. */
+export function whyUnfit(rule: Rule, subject: string): string | undefined {
+  return templatesOf(rule)
+    .map((grant) => whyUnfitFor(rule, grant, subject))
+    .find((why) => why !== undefined)
+}
+
+function templatesOf({ grants = [], within = [] }: Rule): Grant[] {
+  return [...grants, ...within].filter((grant) => grant.includes(PLACEHOLDER))
+}
+
+function whyUnfitFor(rule: Rule, template: Grant, subject: string): string | undefined {
+  if (!isKeyGrant(template))
+    return SUBJECT_IN_NAME.test(subject) ? undefined : 'is not 1 to 64 letters, digits, _ or -'
+  const encoded = patternOfKey(subject)
+  if (!GRANT.test(template.replace(PLACEHOLDER, encoded))) return 'is too long for a key grant'
+  // With `{sub}.*`, the keys of the subject `ann.b` would be among those of `ann`.
+  const bytes = bytesOfPattern(encoded)
+  const separator = templatesOf(rule)
+    .filter((grant) => isKeyGrant(grant) && grant.endsWith('*'))
+    .map((grant) => bytesOfPattern(grant.split(PLACEHOLDER)[1]!)[0]!)
+    .find((byte) => bytes.includes(byte))
+  if (separator === undefined) return undefined
+  return `contains '${patternOfKey(Uint8Array.of(separator))}', which ends the subject in a prefix of keys`
 }
 
 function namedGrants(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
   if (rule.within === undefined) return []
-  const within = filledIn(rule.within, subject)
+  const within = filledIn(rule, rule.within, subject)
   // Not an intersection: many providers have a scope `admin` of their own, which must not give all of `within`.
   return values.map(String).filter((value) => GRANT.test(value) && covers(within, value))
 }
@@ -104,7 +128,9 @@ function rejectRevoked(identity: JwtIdentity | CertificateIdentity, issuer: Issu
   )
 }
 
-function filledIn(grants: readonly Grant[] = [], subject: string): readonly Grant[] {
-  if (!fitsName(subject)) return grants.filter((grant) => !grant.includes(PLACEHOLDER))
-  return grants.map((grant) => grant.replace(PLACEHOLDER, subject))
+/** A subject that fits a name is its own encoding. */
+function filledIn(rule: Rule, grants: readonly Grant[] = [], subject: string): readonly Grant[] {
+  return grants
+    .filter((grant) => !grant.includes(PLACEHOLDER) || whyUnfitFor(rule, grant, subject) === undefined)
+    .map((grant) => grant.replace(PLACEHOLDER, () => patternOfKey(subject)))
 }

@@ -78,7 +78,7 @@ describe('grants', () => {
       'read:',
       'read:a*b',
       'read:**',
-      'read:a/b',
+      'read:a/',
       'admin:*',
       'Admin',
       'read:a b',

@@ -113,6 +113,7 @@ test('a command is not proposed below its level', () => {
 test('level 2 gets no command or field that brokers of commit e0c1003c would stop at', () => {
   const common = { kind: 'jwt', name: 'corp', version: 'v1', rules: [], blocked: [], algorithms: [] }
   const issuer = { ...common, issuer: 'https://corp.example', audience: 'synod' }
+  const key = { id: 'A'.repeat(12), hash: 'h'.repeat(43), name: 'a', limits: {}, createdAtMs: 1 }
   const fields = [
     { audience: ['a'] },
     { algorithms: ['ES384'] },
@@ -125,6 +126,18 @@ test('level 2 gets no command or field that brokers of commit e0c1003c would sto
     { kind: 'startOperation', requestId: 'r', startedAtMs: 1, wish: { kind: 'rebalance', steps: 1 } },
     { kind: 'abandonChange', operation: 'op1', group: 1, reverts: true },
     ...fields.map((field) => ({ kind: 'putIssuer', issuer: { ...issuer, ...field } })),
+    { kind: 'createKey', key: { ...key, grants: ['read:t/ada'] } },
+    { kind: 'alterKey', id: key.id, change: { grants: ['produce:t/a*'] } },
+    ...[{ grants: ['read:t/{sub}'] }, { within: ['read:t/a*'] }].map((rule) => ({
+      kind: 'putIssuer',
+      issuer: {
+        kind: 'certificate',
+        name: 'ca',
+        version: 'v1',
+        rules: [{ claim: 'cn', ...rule }],
+        blocked: [],
+      },
+    })),
   ] as MetadataCommand[]
   for (const command of commands) {
     assert.throws(() => encodeProposal(command, 2), { code: 'upgrade-unfinished' })

@@ -71,7 +71,7 @@ export interface paths {
         put?: never;
         /**
          * Append one record: the body is the value
-         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["produceRecord"];
         delete?: never;
@@ -91,7 +91,7 @@ export interface paths {
         put?: never;
         /**
          * Append up to 1,000 records
-         * @description The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+         * @description The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["produceBatch"];
         delete?: never;
@@ -111,7 +111,7 @@ export interface paths {
         put?: never;
         /**
          * Append a stream of records, one per line
-         * @description Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
+         * @description Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["ingestRecords"];
         delete?: never;
@@ -4714,7 +4714,7 @@ export interface components {
         };
         TokenSpec: {
             /**
-             * @description A subset of the key’s grants. Default: all of them.
+             * @description A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
              * @example [
              *       "read:orders-*"
              *     ]

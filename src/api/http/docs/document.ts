@@ -2,7 +2,7 @@ import { OpenAPIHono, type RouteConfig } from '@hono/zod-openapi'
 import { stringify } from 'yaml'
 
 import { isNamedRight, type Right } from '../../../services/access/grants.ts'
-import { nameFor, REQUIREMENTS } from '../../../services/access/requirements.ts'
+import { acceptsKeyGrants, nameFor, REQUIREMENTS } from '../../../services/access/requirements.ts'
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import { VERSION } from '../../../base/version.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
@@ -143,7 +143,11 @@ function share(section: string, uses: readonly Use[]): Record<string, unknown> {
 }
 
 function needsText(access: Exclude<Route['access'], 'public' | 'anyone'>): string {
-  return access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
+  if (access === 'credentials') return 'credentials, but no particular grant'
+  const text = grantsText(REQUIREMENTS[access])
+  return acceptsKeyGrants(access)
+    ? `${text}, or ${text.replace('{topic}', '{topic}/{key}')} for some keys`
+    : text
 }
 
 function grantsText(alternatives: readonly (readonly Right[])[]): string {

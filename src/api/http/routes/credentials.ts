@@ -51,7 +51,9 @@ const callerSchema = z
 
 const tokenSpecSchema = z
   .strictObject({
-    grants: grantsSchema('A subset of the key’s grants. Default: all of them.').optional(),
+    grants: grantsSchema(
+      'A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.',
+    ).optional(),
     subject: z
       .string()
       .regex(/^[!-~]{1,128}$/)
@@ -154,7 +156,7 @@ export const CREDENTIAL_ENDPOINTS: readonly Endpoint[] = [
         },
       },
       responses: { 201: jsonResponse('The token.', tokenSchema) },
-      problems: [...INVALID_BODY, 'invalid-config'],
+      problems: [...INVALID_BODY, 'invalid-config', 'upgrade-unfinished'],
     },
     handle: (c) => {
       const { grants, subject, expiresInMs = TOKEN_LIFETIME_MS.default } = c.req.valid('json')

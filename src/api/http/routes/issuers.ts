@@ -27,7 +27,7 @@ import { brokersBehind, limitsSchema } from './keys.ts'
 
 const text = (max: number, description: string) => bounded(z.string().min(1).max(max)).describe(description)
 const RULE_GRANT_HINT =
-  'expected a grant such as admin, read:orders-* or read:inbox.{sub}.*, where {sub} follows a dot and precedes a dot or the end'
+  'expected a grant such as admin, read:orders-*, read:orders/{sub} or read:inbox.{sub}.*. In a name, {sub} follows a dot and precedes a dot or the end. In a key, it must not precede *'
 const ruleGrants = (description: string) =>
   bounded(z.array(z.string().regex(RULE_GRANT, RULE_GRANT_HINT)).max(GRANTS_MAX))
     .optional()

@@ -74,7 +74,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/records',
       operationId: 'produceRecord',
       tags: ['records'],
-      access: 'produce',
+      access: 'produce-keys',
       summary: 'Append one record: the body is the value',
       description:
         'Accepts any bytes and stores the content type with the record. A body with a JSON content type must be ' +
@@ -150,7 +150,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/batches',
       operationId: 'produceBatch',
       tags: ['records'],
-      access: 'produce',
+      access: 'produce-keys',
       summary: 'Append up to 1,000 records',
       description:
         'The records for each partition are stored atomically. If only some partitions succeed, the response is ' +
@@ -192,7 +192,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/ingest',
       operationId: 'ingestRecords',
       tags: ['records'],
-      access: 'produce',
+      access: 'produce-keys',
       summary: 'Append a stream of records, one per line',
       description:
         'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per ' +

@@ -7,8 +7,10 @@ import type { Caller, Interrupt } from '../caller.ts'
 import { draining } from '../service.ts'
 import { findOrCreateTopic } from '../topics.ts'
 import { IngestLane, type IngestLine, type LaneOwner } from './ingest-lane.ts'
+import { isKeyProducer, keyProducerOptions } from './key-producers.ts'
 import {
   allowsGaps,
+  checkKeyProducer,
   checkRecord,
   onePartitionOption,
   pinnedPartition,
@@ -25,7 +27,7 @@ export async function findIngestTopic(
   topicName: string,
   options: AppendOptions,
 ): Promise<Topic> {
-  caller.authorize({ rule: 'produce', topic: topicName })
+  caller.authorize({ rule: 'produce-keys', topic: topicName })
   if (allowsGaps(options))
     throw new SynodError(
       'invalid-parameter',
@@ -47,6 +49,7 @@ export class Ingest implements LaneOwner {
   readonly caller: Caller
   readonly isKeyed: boolean
   readonly #options: AppendOptions
+  readonly #isKeyProducer: boolean
   readonly #firstTopic: Topic
   readonly #onChange: () => void
   readonly #lanes = new Map<number, IngestLane>()
@@ -64,16 +67,18 @@ export class Ingest implements LaneOwner {
 
   /**
    * `onChange` is called when lines have been stored or have failed, and when the ingest stops.
-   * Errors: 'draining', and those of `Caller.authorizeAgain`.
+   * Errors: 'draining', and those of `Caller.authorizeAgain` and `keyProducerOptions`.
    */
   constructor(caller: Caller, topic: Topic, options: AppendOptions, onChange: () => void) {
     if (caller.service.closing.aborted) throw draining()
     this.caller = caller
     this.isKeyed = options.idempotency?.kind === 'key'
-    this.#options = options
+    this.#isKeyProducer = isKeyProducer(caller, topic)
+    this.#options = this.#isKeyProducer ? keyProducerOptions(caller, topic, options) : options
     this.#topic = this.#firstTopic = topic
     this.#onChange = onChange
-    const { signal } = (this.#interrupt = caller.interrupt({ rule: 'produce', topic: topic.name }))
+    const rule = this.#isKeyProducer ? 'produce-keys' : 'produce'
+    const { signal } = (this.#interrupt = caller.interrupt({ rule, topic: topic.name }))
     signal.addEventListener('abort', () => this.settled(signal.reason))
     // If the topic is deleted or recreated, the log rejects the append.
     this.#unwatchTopic = caller.ports.topics.watch(topic.name, (changed) => {
@@ -114,6 +119,8 @@ export class Ingest implements LaneOwner {
   /** Queues a line until `flush`. Errors: those of `planAppend`. */
   add(placed: PlacedDraft, { number, byteCount }: Pick<IngestLine, 'number' | 'byteCount'>): void {
     const { draft } = placed
+    if (this.#isKeyProducer && isKeyProducer(this.caller, this.#topic))
+      checkKeyProducer(this.caller, this.#topic, [placed])
     checkRecord(this.caller, this.#topic, draft)
     // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
     const topic = placed.partition === undefined && draft.key === undefined ? this.#firstTopic : this.#topic

@@ -4,6 +4,7 @@ import { hashPartition } from '../../../services/log/port/partitioner.ts'
 import type { Idempotency, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { findPartition } from '../topics.ts'
+import { authorizeKeys, isKeyProducer, keyProducerOptions, wholeTopicNeeded } from './key-producers.ts'
 import { draftBytes } from './record-limits.ts'
 
 /** Options that apply to all records of one request. */
@@ -40,15 +41,20 @@ export interface AppendPlan {
 /**
  * Checks the records against their topic, and groups them by partition. A single record comes without a list, and its errors name
  * no index. Errors: 'record-too-large', 'partition-not-found'; 'invalid-parameter' if Producer-Seq or Expected-Offset spans
- * several partitions.
+ * several partitions; those of `checkKeyProducer` and `keyProducerOptions`.
  */
 export function planAppend(
   caller: Caller,
   topic: Topic,
   records: PlacedDraft | PlacedDraft[],
-  options: AppendOptions,
+  asked: AppendOptions,
 ): AppendPlan {
   const { sticky } = caller.service
+  let options = asked
+  if (isKeyProducer(caller, topic)) {
+    checkKeyProducer(caller, topic, [records].flat())
+    options = keyProducerOptions(caller, topic, asked)
+  }
   if (!Array.isArray(records)) {
     checkRecord(caller, topic, records.draft)
     const pinned = pinnedPartition(records, topic, options)
@@ -97,6 +103,25 @@ export function pinnedPartition(
 
 export function partitionOfKey(topic: Topic, key: TextOrBytes): number {
   return hashPartition(topic.config.partitioner, key, topic.partitions.length)
+}
+
+/** Keeps a caller with key grants to its keys, and to their partitions. Errors: 'forbidden', 'unauthenticated'. */
+export function checkKeyProducer(caller: Caller, topic: Topic, records: readonly PlacedDraft[]): void {
+  authorizeKeys(
+    caller,
+    topic,
+    records.map(({ draft }) => draft),
+  )
+  if (
+    records.some(
+      ({ draft, partition }) => partition !== undefined && partition !== partitionOfKey(topic, draft.key!),
+    )
+  )
+    throw wholeTopicNeeded(
+      caller,
+      topic,
+      'A grant for keys cannot choose the partition. Leave out `partition`.',
+    )
 }
 
 /** The option that restricts a request to one partition, if it has one. */

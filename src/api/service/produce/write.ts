@@ -6,6 +6,7 @@ import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller, Need } from '../caller.ts'
 import { findOrCreateTopic } from '../topics.ts'
+import { authorizeKeys, isKeyProducer } from './key-producers.ts'
 import { allowsGaps, type AppendOptions, type AppendPlan, type PlanPart } from './plan.ts'
 import { isHeaderText } from './record-limits.ts'
 
@@ -43,7 +44,7 @@ export class ProduceRequest {
   /** `byteCount` is the size of the request. Errors: 'overloaded', and those of `Caller.authorize`. */
   constructor(caller: Caller, topicName: string, byteCount: number) {
     this.#caller = caller
-    this.#need = { rule: 'produce', topic: topicName }
+    this.#need = { rule: 'produce-keys', topic: topicName }
     caller.authorize(this.#need)
     this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
   }
@@ -73,7 +74,8 @@ export function appendParts(
   { topic, options, parts }: Omit<AppendPlan, 'isPinned'>,
 ): Promise<readonly PartOutcome[]> {
   return new Promise((resolve) => {
-    caller.authorize({ rule: 'produce', topic: topic.name })
+    caller.authorize({ rule: 'produce-keys', topic: topic.name })
+    if (isKeyProducer(caller, topic)) for (const { drafts } of parts) authorizeKeys(caller, topic, drafts)
     const { service, ports, options: limits, meter } = caller
     const outcomes: PartOutcome[] = []
     let pendingCount = parts.length

@@ -43,6 +43,8 @@ Grants:
   operate         observe, move partitions, and drain and remove brokers
   admin           everything, including keys
 TOPICS and GROUPS are a name, or a prefix with an asterisk: 'read:orders-*'.
+read and produce can be limited to a record key or a prefix, percent-encoded:
+  read:orders/ada   'produce:orders/eu.*'   read:orders/ada%40example.com
 
 Limits:
   ${LIMIT_NAMES.join(', ')}`
@@ -80,8 +82,9 @@ interface TokenOptions extends ClientOptions {
 
 const TOKEN_HELP = `
 A token never allows more than its key, and stops working when the key is revoked.
-Only the token goes to standard output. Example:
-  synod token create --grant 'read:news.*' --subject ada --expires 15m`
+Only the token goes to standard output. Examples:
+  synod token create --grant 'read:news.*' --subject ada --expires 15m
+  synod token create --grant read:orders/ada   # only the records with the key ada`
 
 export function addKey(program: Command, output: Output): void {
   const key = program.command('key').description('create, list, change and revoke keys')

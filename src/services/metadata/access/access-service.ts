@@ -16,6 +16,7 @@ import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import type { CommandRequest } from '../machine/commands.ts'
+import { checkGrantsAt } from '../machine/commands/key-commands.ts'
 import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
 import { TicketService } from './ticket-service.ts'
 
@@ -149,6 +150,8 @@ export class AccessService implements Access {
   }
 
   createToken(principal: Principal, spec: TokenSpec): ReturnType<Access['createToken']> {
+    // An older broker would find no grant in such a token, and reject its requests.
+    checkGrantsAt(this.#options.group.metadata.level, spec.grants)
     return this.#authenticator.createToken(principal, spec)
   }
 

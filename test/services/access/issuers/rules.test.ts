@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { may } from '../../../../src/services/access/grants.ts'
+import { covers, may } from '../../../../src/services/access/grants.ts'
 import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
+import { patternOfKey } from '../../../../src/services/access/key-patterns.ts'
 import { authorOf, type Author } from '../../../../src/services/access/principal.ts'
 import { principalOf, RULE_GRANT } from '../../../../src/services/access/rules.ts'
 import type { Claims } from '../../../../src/services/access/statement.ts'
@@ -81,6 +82,34 @@ test('no subject reaches the topics of another', () => {
     }),
     { numRuns: 2_000 },
   )
+})
+
+test('no subject reaches the keys of another, whatever characters it has', () => {
+  for (const grant of ['read:t/{sub}*', 'read:t/{sub}{sub}', 'manage:t/{sub}', 'read:t/{sub}/a'])
+    assert.doesNotMatch(grant, RULE_GRANT)
+  const unit = fc.constantFrom('a', 'A', '2', '.', '*', '/', '%', ':', '$&', 'é')
+  const name = fc.string({ unit, minLength: 1, maxLength: 3 })
+  const mayRead = (grants: string[], subject: string, key: string) =>
+    covers(apply([{ claim: 'cn', grants }], { cn: subject }, subject).grants, `read:t/${patternOfKey(key)}`)
+  const nested = ['read:t/{sub}', 'read:t/{sub}%2F*']
+  for (const grant of nested) assert.match(grant, RULE_GRANT)
+  fc.assert(
+    fc.property(name, name, (subject, rest) => {
+      for (const key of [subject, rest, subject + rest, subject.slice(0, -1) + rest, `${subject}/${rest}`]) {
+        assert.equal(mayRead(['read:t/{sub}'], subject, key), key === subject)
+        assert.equal(mayRead(nested, subject, key), key.split('/')[0] === subject)
+      }
+    }),
+    { numRuns: 500 },
+  )
+  const long = 'é'.repeat(200)
+  assert.deepEqual(apply([{ claim: 'cn', grants: nested }], { cn: long }, long).grants, [])
+})
+
+test('a caller may name a key grant that `within` covers, but no wider one', () => {
+  const scope = 'read:chat.1/ada read:orders/ada read:orders/ada* read:orders/bob read:orders'
+  const { grants } = apply([{ claim: 'scope', within: ['read:chat.*', 'read:orders/{sub}'] }], { scope })
+  assert.deepEqual(grants, ['read:chat.1/ada', 'read:orders/ada'])
 })
 
 test('each limit is the highest that a matching rule sets', () => {

@@ -35,7 +35,7 @@ const FRAME_TERMS: { readonly [Type in ClientFrame['type']]: FrameTerms<ClientFr
   ping: { cost: 'small', needs: 'nothing' },
   subscribe: { cost: 'request', needs: ({ topic, group }) => subscribeNeed(topic, group?.name) },
   watch: { cost: 'request', needs: ({ feed, topic }) => ({ rule: FEEDS[feed].rule, topic }) },
-  produce: { cost: 'produce', needs: ({ topic }) => ({ rule: 'produce', topic }) },
+  produce: { cost: 'produce', needs: ({ topic }) => ({ rule: 'produce-keys', topic }) },
   credit: { cost: 'small', needs: 'subscription' },
   seek: { cost: 'request', needs: 'subscription' },
   unsubscribe: { cost: 'small', needs: 'subscription' },

@@ -12,7 +12,7 @@ import {
 import { RULE_GRANT } from '../../../access/rules.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { defineCommand, FIELD } from './definition.ts'
-import { ACCESS_CHANGE, storedLimits } from './key-commands.ts'
+import { ACCESS_CHANGE, checkGrantsAt, storedLimits } from './key-commands.ts'
 
 const LEVEL_2_ALGORITHMS: readonly Algorithm[] = ['ES256', 'EdDSA', 'Ed25519', 'RS256', 'PS256']
 
@@ -62,6 +62,7 @@ const putIssuer = defineCommand({
   ...ACCESS_CHANGE,
   fields: { issuer: storedIssuer, ifVersion: FIELD.issuerVersion.optional() },
   atLevel({ issuer }, level) {
+    for (const { grants = [], within = [] } of issuer.rules) checkGrantsAt(level, [...grants, ...within])
     if (issuer.kind !== 'jwt') return {}
     if (typeof issuer.audience !== 'string') requireLevel(level, 3, 'A list of audiences')
     for (const field of ['audienceClaim', 'subjectClaim', 'login'] as const)

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { GRANT, GRANTS_MAX } from '../../../access/grants.ts'
+import { requireLevel } from '../../../../base/errors.ts'
+import { GRANT, GRANTS_MAX, isKeyGrant, type Grant } from '../../../access/grants.ts'
 import { KEY_ID, KEYS_MAX, type Key, type KeyChange } from '../../../access/keys.ts'
 import { ANONYMOUS, KEY_NAME, type Limits } from '../../../access/principal.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
@@ -18,6 +19,12 @@ export function storedLimits<Value extends z.ZodType>(value: Value) {
   return z.strictObject({ ...rates, streams: value, partitions: value }).partial()
 }
 
+/** Brokers below level 3 cannot read a key grant. Errors: 'upgrade-unfinished'. */
+export function checkGrantsAt(level: number, grants: readonly Grant[] = []): Record<string, never> {
+  if (grants.some(isKeyGrant)) requireLevel(level, 3, 'A grant for record keys')
+  return {}
+}
+
 const createKey = defineCommand({
   kind: 'createKey',
   ...ACCESS_CHANGE,
@@ -32,6 +39,7 @@ const createKey = defineCommand({
       createdAtMs: whole,
     }),
   },
+  atLevel: ({ key }, level) => checkGrantsAt(level, key.grants),
   apply({ key }, { access }) {
     if (access.key(key.id) !== undefined)
       return rejectWith({ code: 'internal', detail: `The key id ${key.id} is taken.` })
@@ -62,6 +70,7 @@ const alterKey = defineCommand({
       })
       .partial(),
   },
+  atLevel: ({ change }, level) => checkGrantsAt(level, change.grants),
   apply({ id, ifRevision, change }, { access }) {
     const key = access.key(id)
     if (key === undefined) return missing(id)

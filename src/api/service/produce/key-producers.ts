@@ -1,0 +1,65 @@
+import { hash } from 'node:crypto'
+
+import type { Topic } from '../../../base/topic.ts'
+import { may } from '../../../services/access/grants.ts'
+import { patternOfKey } from '../../../services/access/key-patterns.ts'
+import type { Principal } from '../../../services/access/principal.ts'
+import { authorize, Refusal } from '../../../services/access/requirements.ts'
+import type { RecordDraft } from '../../../services/log/port/record.ts'
+import type { Caller } from '../caller.ts'
+import type { AppendOptions } from './plan.ts'
+
+// The rules for a caller that may produce only some keys of a topic, such as the browser of one customer.
+
+/** For a caller that has met 'produce-keys'. */
+export function isKeyProducer({ principal }: Caller, topic: Topic): boolean {
+  return !may(principal.grants, 'produce', topic.name)
+}
+
+/** Errors: 'forbidden', 'unauthenticated'. */
+export function authorizeKeys(caller: Caller, topic: Topic, drafts: readonly RecordDraft[]): void {
+  const keys = new Set(drafts.map(({ key }) => key))
+  if (keys.has(undefined))
+    throw wholeTopicNeeded(
+      caller,
+      topic,
+      'A grant for keys allows no record without a key. Give each record one.',
+    )
+  const patterns = Array.from(keys, (key) => patternOfKey(key!))
+  authorize(caller.principal, 'produce-keys', { topic: topic.name, keys: patterns })
+}
+
+/**
+ * A partition has one table of idempotency keys and producer ids. Such a caller gets names of its own in it. Otherwise it could
+ * fence another caller, or make that one's next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
+ */
+export function keyProducerOptions(caller: Caller, topic: Topic, options: AppendOptions): AppendOptions {
+  const { idempotency, expectedOffset } = options
+  if (expectedOffset !== undefined)
+    throw wholeTopicNeeded(
+      caller,
+      topic,
+      'Expected-Offset is a condition on the records of all keys. Leave it out.',
+    )
+  if (idempotency === undefined) return options
+  // Clients cannot choose such a name, because it contains a space.
+  const own = (name: string) =>
+    `caller ${hash('sha256', JSON.stringify([...ownerOf(caller.principal), name]), 'base64url')}`
+  return {
+    ...options,
+    idempotency:
+      idempotency.kind === 'key'
+        ? { ...idempotency, key: own(idempotency.key) }
+        : { ...idempotency, id: own(idempotency.id) },
+  }
+}
+
+export function wholeTopicNeeded({ principal }: Caller, topic: Topic, hint: string): Refusal {
+  return new Refusal(principal, [`produce:${topic.name}`], hint)
+}
+
+/** All tokens of a key have its id, and their subject is optional. A renewed token has the same subject and grants. */
+function ownerOf({ id, identity }: Principal): unknown[] {
+  if (identity.kind !== 'token') return [id]
+  return [id, identity.subject, identity.grants?.filter((grant) => grant.startsWith('produce:')).toSorted()]
+}
