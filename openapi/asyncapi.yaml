@@ -1027,6 +1027,7 @@ components:
         - partition-not-found
         - not-found
         - record-removed
+        - search-too-long
         - offset-trimmed
         - topic-deleted
         - method-not-allowed
@@ -2134,6 +2135,32 @@ components:
         - sid
       additionalProperties: false
       description: Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.
+    Selection:
+      type: object
+      properties:
+        keys:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: Records with one of these keys.
+        keysBase64:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: The same, for keys that are not UTF-8.
+        keyPrefixes:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: Also records whose key begins with one of these.
+        filter:
+          type: string
+          description: Of those, only the records that meet all terms of this filter.
+      additionalProperties: false
+      description: Selects records. Without keys and prefixes, only the filter decides.
     SessionCredit:
       type: object
       properties:
@@ -2515,6 +2542,8 @@ components:
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        selection:
+          $ref: "#/components/schemas/Selection"
         credit:
           $ref: "#/components/schemas/SessionCredit"
         group:

@@ -53,7 +53,7 @@ components:
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
-        - 422: `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+        - 422: `search-too-long`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 426: `upgrade-required`
         - 429: `rate-limited`
         - 431: `headers-too-large`
@@ -174,6 +174,7 @@ components:
         - partition-not-found
         - not-found
         - record-removed
+        - search-too-long
         - offset-trimmed
         - topic-deleted
         - method-not-allowed
@@ -262,6 +263,8 @@ components:
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        selection:
+          $ref: "#/components/schemas/Selection"
         credit:
           $ref: "#/components/schemas/SessionCredit"
         group:
@@ -274,6 +277,32 @@ components:
         - credit
       additionalProperties: false
       description: Starts a subscription. The response is `subscribed` or `error`.
+    Selection:
+      type: object
+      properties:
+        keys:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: Records with one of these keys.
+        keysBase64:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: The same, for keys that are not UTF-8.
+        keyPrefixes:
+          type: array
+          items:
+            type: string
+          maxItems: 100
+          description: Also records whose key begins with one of these.
+        filter:
+          type: string
+          description: Of those, only the records that meet all terms of this filter.
+      additionalProperties: false
+      description: Selects records. Without keys and prefixes, only the filter decides.
     SessionCredit:
       type: object
       properties:
@@ -2940,7 +2969,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Where the next page begins.
+          description: Where the next page begins. With `order=newest`, that page has the records below it.
           format: int64
         highWatermark:
           type: integer
@@ -2953,6 +2982,12 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: The first retained offset. Omitted if the page has an ETag.
+          format: int64
+        scanned:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor."
           format: int64
         upToDate:
           type: boolean
@@ -3031,6 +3066,12 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Record"
+        scanned:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor."
+          format: int64
         upToDate:
           type: boolean
           description: There was nothing more to read in any partition.
@@ -6341,11 +6382,52 @@ components:
       schema:
         type: string
         maxLength: 8200
-        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
         example: earliest
       required: false
-      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
       name: from
+      in: query
+    key-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Only records with this key. Repeat it for several keys.
+      required: false
+      description: Only records with this key. Repeat it for several keys.
+      name: key
+      in: query
+    keyBase64-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Like `key`, for a key that is not UTF-8.
+      required: false
+      description: Like `key`, for a key that is not UTF-8.
+      name: keyBase64
+      in: query
+    keyPrefix-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+      required: false
+      description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+      name: keyPrefix
+      in: query
+    filter-query:
+      schema:
+        type: string
+        description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+      required: false
+      description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+      name: filter
       in: query
     ticket-query:
       schema:
@@ -6483,6 +6565,18 @@ components:
       description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
       name: producer-gaps
       in: header
+    order-query:
+      schema:
+        type: string
+        enum:
+          - oldest
+          - newest
+        default: oldest
+        description: "`newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor."
+      required: false
+      description: "`newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor."
+      name: order
+      in: query
     maxBytes-query:
       schema:
         type: integer
@@ -7076,10 +7170,12 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - search-too-long
         - no-leader
         - no-quorum
         - replica-behind
         - replica-damaged
+        - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
@@ -7093,6 +7189,11 @@ paths:
           in: query
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/key-query"
+        - $ref: "#/components/parameters/keyBase64-query"
+        - $ref: "#/components/parameters/keyPrefix-query"
+        - $ref: "#/components/parameters/filter-query"
+        - $ref: "#/components/parameters/order-query"
         - schema:
             type: integer
             format: int64
@@ -7297,10 +7398,12 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - search-too-long
         - no-leader
         - no-quorum
         - replica-behind
         - replica-damaged
+        - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/partition-path"
@@ -7316,6 +7419,11 @@ paths:
           in: query
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/key-query"
+        - $ref: "#/components/parameters/keyBase64-query"
+        - $ref: "#/components/parameters/keyPrefix-query"
+        - $ref: "#/components/parameters/filter-query"
+        - $ref: "#/components/parameters/order-query"
         - schema:
             type: integer
             format: int64
@@ -7482,10 +7590,12 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - search-too-long
         - no-leader
         - no-quorum
         - replica-behind
         - replica-damaged
+        - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
@@ -7501,6 +7611,10 @@ paths:
           name: follow
           in: query
         - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/key-query"
+        - $ref: "#/components/parameters/keyBase64-query"
+        - $ref: "#/components/parameters/keyPrefix-query"
+        - $ref: "#/components/parameters/filter-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/read-after-header"
@@ -7533,14 +7647,20 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - search-too-long
         - no-leader
         - no-quorum
         - replica-behind
         - replica-damaged
+        - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
         - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/key-query"
+        - $ref: "#/components/parameters/keyBase64-query"
+        - $ref: "#/components/parameters/keyPrefix-query"
+        - $ref: "#/components/parameters/filter-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/ticket-query"
@@ -7590,18 +7710,23 @@ paths:
         - invalid-cursor
         - offset-trimmed
         - offset-out-of-range
+        - search-too-long
         - no-leader
         - no-quorum
         - replica-behind
         - replica-damaged
+        - upgrade-unfinished
         - group-not-found
         - group-config-differs
         - too-many-groups
-        - upgrade-unfinished
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
         - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/key-query"
+        - $ref: "#/components/parameters/keyBase64-query"
+        - $ref: "#/components/parameters/keyPrefix-query"
+        - $ref: "#/components/parameters/filter-query"
         - $ref: "#/components/parameters/consistency-query"
         - $ref: "#/components/parameters/redirect-query"
         - $ref: "#/components/parameters/ticket-query"

@@ -117,6 +117,12 @@ export const ERRORS = {
     cause: 'Compaction has replaced it with a later record of its key, or its key was erased.',
     hint: 'Read a page from this offset. It begins at the next record.',
   }),
+  'search-too-long': permanent({
+    title: 'The last matching records are too far back',
+    cause:
+      'With a selection, `from=-N` scans backwards until it has N matches in each partition. It gives up after 256 MiB.',
+    hint: 'Read pages with order=newest, which continue at a cursor. To find keys without a scan, turn on `keyIndex`.',
+  }),
   'offset-trimmed': permanent({
     title: 'The records at this offset were trimmed',
     cause:

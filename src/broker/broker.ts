@@ -200,7 +200,7 @@ class Broker implements RunningBroker {
       transport,
       secrets: secrets.cluster,
       describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
-      paceLoads: (byteCount) => READER_SCHEDULER.enter(byteCount, 'disk'),
+      paceReads: (cost, turn) => READER_SCHEDULER.enter(cost, turn),
       bootstrapCalls: bootstrapCalls(config, secrets),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),

@@ -13,7 +13,7 @@ import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
 import type { TransportHandlers } from '../replication/transport/transport.ts'
 import { AuditLog } from '../services/access/audit/audit-log.ts'
 import type { Cluster } from '../services/insight/port/cluster.ts'
-import type { LoadPace } from '../services/log/batches/batch-source.ts'
+import type { ScanTools } from '../services/log/scan/scan.ts'
 import { Metadata } from '../services/metadata/machine/metadata.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { ControlPlane } from './control-plane.ts'
@@ -36,7 +36,7 @@ export interface CompositionOptions extends NodeEnvironment {
   /** Only a real network has TLS. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
   /** Only a real event loop is shared with clients. */
-  readonly paceLoads?: LoadPace
+  readonly paceReads?: ScanTools['pace']
   /** For audit events, which `logLevel` must not hide. Default: `logger`. */
   readonly auditLogger?: Logger
   /** The services add theirs when they start. */

@@ -49,6 +49,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'invalid-config': 422,
   'idempotency-key-reused': 422,
   'not-enough-brokers': 422,
+  'search-too-long': 422,
   'upgrade-required': 426,
   'rate-limited': 429,
   'headers-too-large': 431,

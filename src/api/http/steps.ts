@@ -4,7 +4,7 @@ import { isChange } from '../service/audit.ts'
 import type { Terms } from '../service/gate.ts'
 import { checkWriteRoom } from '../service/produce/write.ts'
 import { JSON_TYPES, type Endpoint, type Route } from './api/endpoint.ts'
-import { queryNamesOf } from './api/validation.ts'
+import { listNamesOf, queryNamesOf } from './api/validation.ts'
 import { namedContentType } from './records/record-draft.ts'
 import type { BodyKind, BodyReader } from './server/body-reader.ts'
 import { NO_BODY, type ApiRequest, type Exchange } from './server/context.ts'
@@ -16,6 +16,7 @@ export class Steps {
   readonly #bodies: BodyReader
   readonly #endpoint: Endpoint
   readonly #queryNames: readonly string[]
+  readonly #listNames: readonly string[]
   readonly #limit: Terms['limit']
   readonly #audit: Terms['audit']
 
@@ -23,6 +24,7 @@ export class Steps {
     this.#bodies = bodies
     this.#endpoint = endpoint
     this.#queryNames = queryNamesOf(endpoint.route)
+    this.#listNames = listNamesOf(endpoint.route)
     this.#limit = limitOf(endpoint)
     this.#audit = isChange(endpoint.route) ? 'change' : 'secret-use'
   }
@@ -63,7 +65,7 @@ export class Steps {
   #checkHead(request: ApiRequest): void {
     const { route, body, ignoresQuery } = this.#endpoint
     const { incoming } = request
-    request.query = parseQuery(ignoresQuery ? '' : request.search, this.#queryNames)
+    request.query = parseQuery(ignoresQuery ? '' : request.search, this.#queryNames, this.#listNames)
     if (route.request?.body !== undefined) checkEncoding(incoming)
     if (body === 'record' || body === 'batch')
       checkWriteRoom(request, Number(incoming.headers['content-length'] ?? 0))

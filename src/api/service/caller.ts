@@ -8,7 +8,7 @@ import {
   type Requirement,
   type Target,
 } from '../../services/access/requirements.ts'
-import type { Log } from '../../services/log/port/log.ts'
+import type { Log, ReadResult } from '../../services/log/port/log.ts'
 import type { ServiceOptions } from './options.ts'
 import type { Ports } from './ports.ts'
 import { draining, type ApiService } from './service.ts'
@@ -126,7 +126,10 @@ export class Caller implements Arrival {
     const { ports, meter } = this
     return (this.#log ??= {
       append: (request) => ports.log.append({ ...request, holder: meter.holder }),
-      read: (request) => ports.log.read({ ...request, holder: meter.holder }),
+      read(request) {
+        const reading = ports.log.read({ ...request, holder: meter.holder })
+        return request.selection === undefined ? reading : reading.then((read) => payForScan(meter, read))
+      },
       resolve: (topic, partition, position, freshness) =>
         ports.log.resolve(topic, partition, position, freshness, meter.holder),
       leaderOf: (topic, partition) => ports.log.leaderOf(topic, partition),
@@ -263,6 +266,13 @@ export class Caller implements Arrival {
     }
     return this.#principal
   }
+}
+
+/** The protocol pays for the records that it sends, and this for the rest of what was scanned. */
+function payForScan(meter: Meter, read: ReadResult): ReadResult {
+  const leftOut = read.batches.reduce((bytes, batch) => bytes - batch.byteLength, read.scanned?.bytes ?? 0)
+  if (leftOut > 0) meter.pay('readBytesPerSecond', leftOut)
+  return read
 }
 
 function checkNeed(principal: Principal, need: Need): void {

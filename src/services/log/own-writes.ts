@@ -52,6 +52,10 @@ export class OwnWritesLog {
   async read(call: ReadRequest): Promise<ReadResult> {
     if (call.isFollowing === true) return this.#log.read(call)
     const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
+    if (call.isBackward === true) {
+      const older = await this.#log.read({ ...call, untilOffset: Math.max(start, call.untilOffset ?? 0) })
+      return { ...older, logStart: Math.max(start, older.logStart) }
+    }
     const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log.read(call))
     if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
     return {

@@ -4,14 +4,15 @@ import type { Clock } from '../../base/time/clock.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
-import type {
-  AppendReceipt,
-  AppendRequest,
-  Freshness,
-  Log,
-  ReadRequest,
-  ReadResult,
-  StartPosition,
+import {
+  isScan,
+  type AppendReceipt,
+  type AppendRequest,
+  type Freshness,
+  type Log,
+  type ReadRequest,
+  type ReadResult,
+  type StartPosition,
 } from './port/log.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
@@ -25,6 +26,8 @@ import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/
 import type { CommittedBatch } from './port/record.ts'
 import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
+import { scanFieldsOf } from './scan/scan.ts'
+import type { Scanner } from './scan/scanner.ts'
 import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
@@ -40,6 +43,7 @@ export class PartitionLog implements Log {
   readonly #traffic: Traffic
   readonly #calls: ReturnType<typeof defineRecordCalls>
   readonly #batches: BatchSource
+  readonly #scanner: Scanner
   readonly #remoteReads: SharedWaits
   readonly #produceTimeoutMs: number
 
@@ -54,13 +58,15 @@ export class PartitionLog implements Log {
     batches: BatchSource,
     disk: { readonly refusesWrites: boolean },
     produceTimeoutMs: number,
+    scanner: Scanner,
   ) {
+    this.#scanner = scanner
     this.#registry = registry
     this.#router = router
     this.#metadata = metadata
     this.#traffic = traffic
     this.#batches = batches
-    this.#calls = defineRecordCalls(router.calls, registry, disk)
+    this.#calls = defineRecordCalls(router.calls, registry, disk, scanner)
     this.#remoteReads = new SharedWaits(clock, (request) => this.#readAtLeader(request))
     this.#produceTimeoutMs = produceTimeoutMs
   }
@@ -95,6 +101,7 @@ export class PartitionLog implements Log {
     }
   }
 
+  /** A scan does not wait here. `SelectedReads` adds that. */
   async read(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, freshness } = request
     const placement = placementOf(topic, partition)
@@ -114,9 +121,10 @@ export class PartitionLog implements Log {
         waitMs: 0,
         freshness: undefined,
         isAnyReplica: true,
+        ...scanFieldsOf(request),
       }
       for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
-        if (read.nextOffset > fromOffset && read.highWatermark >= needed) return read
+        if (read.nextOffset !== fromOffset && read.highWatermark >= needed) return read
       throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
     }
   }
@@ -209,14 +217,23 @@ export class PartitionLog implements Log {
 
   #readAtLeader(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness } = request
-    const call = { fromOffset, recordsMax, bytesMax, waitMs, freshness, isAnyReplica: false }
+    const call = {
+      fromOffset,
+      recordsMax,
+      bytesMax,
+      waitMs,
+      freshness,
+      isAnyReplica: false,
+      ...scanFieldsOf(request),
+    }
     return this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
   }
 
   #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
-    return local
-      .read(request)
-      .then((read) => (this.#router.reachesLeader(local.group) ? read : { ...read, isLeaderless: true }))
+    const reading = isScan(request) ? this.#scanner.scan(local, request) : local.read(request)
+    return reading.then((read) =>
+      this.#router.reachesLeader(local.group) ? read : { ...read, isLeaderless: true },
+    )
   }
 
   /** Asks the other replicas one at a time, and skips those that fail. */

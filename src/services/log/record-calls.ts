@@ -1,7 +1,15 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { AppendReceipt, Freshness, ReadBounds, ReadResult, StartPosition } from './port/log.ts'
+import {
+  isScan,
+  type AppendReceipt,
+  type Freshness,
+  type ReadBounds,
+  type ReadResult,
+  type Scanned,
+  type StartPosition,
+} from './port/log.ts'
 import type { LogPlace } from './port/record.ts'
 import { notLeader, outOfRange, replicaDamaged } from '../../replication/errors.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
@@ -11,6 +19,8 @@ import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
 import { Partition } from './replica/partition.ts'
+import type { ScanRequest } from './scan/scan.ts'
+import type { Scanner } from './scan/scanner.ts'
 
 interface Append {
   readonly batch: Uint8Array
@@ -40,33 +50,34 @@ const APPEND: Codec<Append> = {
   },
 }
 
-/** Brokers of commit e0c1003c omit the last two. They have no gaps. */
+/** Brokers of commit e0c1003c omit the last three. They have no gaps, and cannot scan. */
 type ReadHead = [
   logStart: number,
   highWatermark: number,
   batches: [baseOffset: number, size: number, place: LogPlace][],
   isPartial?: boolean,
   nextOffset?: number,
+  scanned?: Scanned | null,
 ]
 
 const READ_RESULT: Codec<ReadResult> = {
-  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false }) {
+  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false, scanned }) {
     const bodies = batches.map(batchBody)
     const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
       baseOffset,
       bodies[index]!.length,
       { slot, ballot },
     ])
-    return [[logStart, highWatermark, sizes, isPartial, nextOffset], ...bodies]
+    return [[logStart, highWatermark, sizes, isPartial, nextOffset, scanned], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes, isPartial = false, next] = head as ReadHead
+    const [logStart, highWatermark, sizes, isPartial = false, next, scanned] = head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, place]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
     const nextOffset = next ?? batches.at(-1)?.endOffset ?? highWatermark
-    return { batches, nextOffset, logStart, highWatermark, isPartial }
+    return { batches, nextOffset, logStart, highWatermark, isPartial, ...(scanned && { scanned }) }
   },
 }
 
@@ -75,6 +86,7 @@ export function defineRecordCalls(
   calls: CallTable,
   registry: Registry,
   disk: { readonly refusesWrites: boolean },
+  scanner: Scanner,
 ) {
   return {
     append: calls.define({
@@ -94,12 +106,13 @@ export function defineRecordCalls(
     }),
     read: calls.define({
       name: 'read',
-      request: jsonCodec<Omit<ReadBounds, 'signal'> & Consistency>(),
+      request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),
       reply: READ_RESULT,
       effect: () => 'read-only',
       async run(request, { group, abort }) {
         const partition = await freshEnough(registry, group, request.fromOffset, request)
-        const read = partition.read({ ...request, signal: abort?.signal })
+        const bounds = { ...request, signal: abort?.signal }
+        const read = isScan(request) ? scanner.scan(partition, bounds) : partition.read(bounds)
         return mapDamage(read, `The records at offset ${request.fromOffset} cannot be read`)
       },
     }),

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
@@ -6,30 +7,44 @@ import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
 import type { Log, ReadRequest, ReadResult } from './port/log.ts'
-import { BatchSource, type LoadPace } from './batches/batch-source.ts'
+import { BatchSource } from './batches/batch-source.ts'
+import type { ScanTools } from './scan/scan.ts'
+import { Scanner } from './scan/scanner.ts'
+import { SelectedReads, type SelectedRequest } from './scan/selected-reads.ts'
 
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
     readonly memory: { readonly batchCacheBytes: number }
   }
-  readonly paceLoads?: LoadPace
+  readonly paceReads?: ScanTools['pace']
   readonly fullDisk: { readonly refusesWrites: boolean }
   readonly requireWritable: () => void
 }
 
 /** Appends and reads the records of all partitions. */
-export function logService(node: Node, { config, paceLoads, fullDisk, requireWritable }: Given) {
+export function logService(node: Node, { config, paceReads, fullDisk, requireWritable }: Given) {
   const { hosting, store, clock, time, traffic } = node
   const bytesMax = config.memory.batchCacheBytes
-  const batches = new BatchSource({ store, bytesMax, nowMs: () => clock.nowMs(), pace: paceLoads })
+  const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
+  const pace = paceReads && ((byteCount: number) => paceReads(byteCount, 'disk'))
+  const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
+  const scanner = new Scanner(tools)
   const records = recordsKind({ batches, time })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })
 
   return () => {
-    const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs)
+    const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, scanner)
     const ownWrites = new OwnWritesLog(log)
+    const selected = new SelectedReads({
+      ...tools,
+      timers: clock,
+      seed: crc32(node.bootId),
+      read: (request) => ownWrites.read(request),
+    })
+    const read = (request: ReadRequest) =>
+      request.selection === undefined ? ownWrites.read(request) : selected.read(request as SelectedRequest)
     const port: Log = {
       // An async function would cost every append another promise and three microtasks.
       append(request) {
@@ -41,7 +56,7 @@ export function logService(node: Node, { config, paceLoads, fullDisk, requireWri
         }
         return ownWrites.append(request)
       },
-      read: async (request) => counted(traffic, request, await ownWrites.read(request)),
+      read: async (request) => counted(traffic, request, await read(request)),
       resolve: ownWrites.resolve.bind(ownWrites),
       leaderOf: log.leaderOf.bind(log),
     }
@@ -52,13 +67,16 @@ export function logService(node: Node, { config, paceLoads, fullDisk, requireWri
     return {
       ports: { log: port },
       provides: { log, trim },
-      pools: () => [batches.loads.places],
+      stop: () => selected.stop(),
+      pools: () => [batches.loads.places, scanner.queue.places],
     } satisfies RunningService
   }
 }
 
 /** A batch may begin before the wanted records, and end after them. */
-function counted(traffic: Traffic, { topic, fromOffset, recordsMax }: ReadRequest, read: ReadResult) {
+function counted(traffic: Traffic, request: ReadRequest, read: ReadResult) {
+  const { topic, recordsMax } = request
+  const fromOffset = Math.min(request.fromOffset, read.nextOffset)
   let [records, bytes] = [0, 0]
   for (const batch of read.batches) {
     const { recordCount, byteLength } = batch

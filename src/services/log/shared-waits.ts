@@ -3,7 +3,7 @@ import type { Clock } from '../../base/time/clock.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { ReadBounds, ReadRequest, ReadResult } from './port/log.ts'
+import { isScan, type ReadBounds, type ReadRequest, type ReadResult } from './port/log.ts'
 
 /** How long one shared read waits at the leader. */
 const WAIT_MS = 20_000
@@ -24,7 +24,7 @@ interface SharedRead {
 
 /**
  * Lets all readers that wait at one offset of a partition share a single read at its leader. That read is cancelled
- * when the last of them leaves.
+ * when the last of them leaves. A scan never waits here, so no reader gets what another has selected.
  */
 export class SharedWaits {
   readonly #clock: Clock
@@ -40,7 +40,7 @@ export class SharedWaits {
   async read(group: GroupId, request: ReadRequest): Promise<ReadResult> {
     const { waitMs, signal, fromOffset, freshness, isFollowing } = request
     const readNow = () => this.#remote({ ...request, waitMs: 0, signal: undefined })
-    if (waitMs === 0) return readNow()
+    if (waitMs === 0 || isScan(request)) return readNow()
     const endMs = this.#clock.nowMs() + waitMs
     const leftMs = () => (signal?.aborted === true ? 0 : endMs - this.#clock.nowMs())
     // The shared read may be older and smaller than this one, which only a reader that keeps reading can accept.
@@ -48,13 +48,13 @@ export class SharedWaits {
       isFollowing === true && freshness === undefined
         ? { batches: [], nextOffset: fromOffset, logStart: 0, highWatermark: fromOffset }
         : await readNow()
-    while (result.batches.length === 0 && leftMs() > 0) {
+    while (result.nextOffset <= fromOffset && leftMs() > 0) {
       try {
         result = within(request, (await this.#join(group, request, leftMs())) ?? result)
       } catch (error) {
         if (!(error instanceof SynodError) || error.code !== 'overloaded') throw error
         result = await readNow()
-        if (result.batches.length === 0)
+        if (result.nextOffset <= fromOffset)
           await this.#readers.next('pause', Math.min(POLL_MS, leftMs()), this.#clock, signal)
       }
     }
@@ -112,5 +112,10 @@ function within({ fromOffset, recordsMax, bytesMax }: ReadBounds, result: ReadRe
   const last = result.batches.findIndex(
     (batch) => (bytes += batch.byteLength) >= bytesMax || batch.endOffset - fromOffset >= recordsMax,
   )
-  return last === -1 ? result : { ...result, batches: result.batches.slice(0, last + 1) }
+  if (last === -1 || last === result.batches.length - 1) return result
+  return {
+    ...result,
+    batches: result.batches.slice(0, last + 1),
+    nextOffset: result.batches[last]!.endOffset,
+  }
 }

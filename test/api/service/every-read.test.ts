@@ -3,6 +3,7 @@ import { test } from 'node:test'
 
 import { encodeCursor } from '../../../src/api/service/read/cursor.ts'
 import { topicId } from '../../../src/base/ids.ts'
+import type { Selection } from '../../../src/services/log/port/selection.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { gate } from '../http/support/test-ports.ts'
@@ -18,6 +19,13 @@ interface Case {
 /** Stores records in batches of one, so that a trim can end at any of them. */
 async function put({ log, topic }: Scene, count: number): Promise<void> {
   for (let index = 0; index < count; index++) await log.put(topic, 0, [{ value: 'x' }])
+}
+
+/** Two batches. The values have `n`, which is the offset. */
+async function putKeyed({ log, topic }: Scene): Promise<void> {
+  const keys = ['ada', 'bob', undefined, 'ada', Buffer.of(255), 'adam', 'bob', 'ada', 'eve']
+  const records = keys.map((key, n) => ({ key, value: JSON.stringify({ n }) }))
+  for (const part of [records.slice(0, 5), records.slice(5)]) await log.put(topic, 0, part)
 }
 
 function cursorAt(id: Scene['topic']['id'], offset: number): string {
@@ -159,6 +167,80 @@ const CASES: Readonly<Record<string, Case>> = {
       await assert.rejects(pending)
       const held = () => [log.waitingCount, ports.topics.watchers.size, service.pools.readers.used]
       await eventually(() => assert.deepEqual(held(), [0, 0, 0]))
+    },
+  },
+
+  'a selection returns the records that match, and no others': {
+    except: ['record'],
+    async run(read, scene) {
+      await putKeyed(scene)
+      const expected: [Selection, number[]][] = [
+        [{ keys: ['ada'] }, [0, 3, 7]],
+        [{ keys: ['eve', 'bob'], keysBase64: ['/w=='] }, [1, 4, 6, 8]],
+        [{ keyPrefixes: ['ad'], keys: ['eve'] }, [0, 3, 5, 7, 8]],
+        [{ filter: 'n>1 -key:bob' }, [2, 3, 4, 5, 7, 8]],
+        [{ keys: ['ada'], filter: 'n>0' }, [3, 7]],
+      ]
+      for (const [selection, offsets] of expected) {
+        const { records } = await read({ from: 'earliest', selection, count: offsets.length })
+        assert.deepEqual(pluck(records, 'offset'), offsets, JSON.stringify(selection))
+      }
+    },
+  },
+
+  'with a selection, the last N records are the last N that match': {
+    except: ['record'],
+    async run(read, scene) {
+      await putKeyed(scene)
+      const last = async (from: string, count: number) =>
+        pluck((await read({ from, selection: { keys: ['ada'] }, count })).records, 'offset')
+      assert.deepEqual(
+        [await last('-2', 2), await last('-50', 3)],
+        [
+          [3, 7],
+          [0, 3, 7],
+        ],
+      )
+    },
+  },
+
+  'a reader with a selection waits for a record that matches': {
+    except: ['record'],
+    async run(read, { log, topic }) {
+      for (const selection of [{ keys: ['ada'] }, { keyPrefixes: ['a'] }]) {
+        const pending = read({ from: 'latest', selection })
+        await eventually(() => assert.equal(log.waitingCount, 1))
+        await log.put(topic, 0, [{ key: 'bob', value: 'x' }])
+        const offset = await log.put(
+          topic,
+          0,
+          ['eve', 'ada'].map((key) => ({ key, value: 'x' })),
+        )
+        assert.deepEqual(pluck((await pending).records, 'offset'), [offset + 1])
+        await eventually(() => assert.equal(log.waitingCount, 0))
+      }
+    },
+  },
+
+  'a bad selection is rejected with a hint, and so is any below feature level 3': {
+    except: ['record'],
+    async run(read, { ports, t }) {
+      const bad: [Selection, RegExp][] = [
+        [{ filter: 'a OR b' }, /There is no OR/],
+        [{ keysBase64: ['a b'] }, /%2B/],
+        [{ keyPrefixes: [''] }, /leave the prefix out/],
+        [{ keys: Array.from({ length: 100 }, (_, n) => `${n}`), keysBase64: ['/w'] }, /at most 100/],
+      ]
+      for (const [selection, hint] of bad) {
+        const { problem } = await read({ from: '0', selection })
+        assert.equal(problem?.code, 'invalid-parameter')
+        assert.match(problem.hint, hint)
+      }
+      t.mock.method(ports.cluster, 'featureLevel', () => 2)
+      assert.equal(
+        (await read({ from: '0', selection: { keys: ['a'] } })).problem?.code,
+        'upgrade-unfinished',
+      )
     },
   },
 

@@ -5,6 +5,7 @@ import { Readable } from 'node:stream'
 import { json } from 'node:stream/consumers'
 import { WebSocket } from 'ws'
 
+import type { Selection } from '../../../src/services/log/port/selection.ts'
 import type { ProblemBody } from '../http/support/open-gateway.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from '../http/ws/binary-frames.ts'
 import { parseServerFrame, PLENTY } from '../http/ws/session-client.ts'
@@ -69,8 +70,18 @@ function texts(fields: Json): Record<string, string> {
   )
 }
 
-function urlOf(scene: Scene, topic: string | undefined, rest: string, query: Json = {}): string {
-  return `${scene.url}/v1/topics/${topic ?? scene.topic.name}/${rest}?${new URLSearchParams(texts(query)).toString()}`
+function urlOf(
+  scene: Scene,
+  topic: string | undefined,
+  rest: string,
+  query: Json = {},
+  selection: Selection = {},
+): string {
+  const search = new URLSearchParams(texts({ ...query, filter: selection.filter }))
+  const lists = { key: selection.keys, keyBase64: selection.keysBase64, keyPrefix: selection.keyPrefixes }
+  for (const [name, values = []] of Object.entries(lists))
+    for (const value of values) search.append(name, value)
+  return `${scene.url}/v1/topics/${topic ?? scene.topic.name}/${rest}?${search.toString()}`
 }
 
 async function post(
@@ -142,6 +153,7 @@ export interface Wanted {
   /** Default: all partitions, or 0 for a way that reads only one. */
   readonly partition?: number
   readonly topic?: string
+  readonly selection?: Selection
   /** Disconnects the client. */
   readonly signal?: AbortSignal
 }
@@ -164,8 +176,16 @@ function readWay(source: (scene: Scene, wanted: Wanted) => AsyncIterable<Json>):
   }
 }
 
-function get(scene: Scene, { topic, signal }: Wanted, rest: string, query?: Json): Promise<Response> {
-  return fetch(urlOf(scene, topic, rest, query), { headers: scene.headers, signal: signal ?? null })
+function get(
+  scene: Scene,
+  { topic, signal, selection }: Wanted,
+  rest: string,
+  query?: Json,
+): Promise<Response> {
+  return fetch(urlOf(scene, topic, rest, query, selection), {
+    headers: scene.headers,
+    signal: signal ?? null,
+  })
 }
 
 async function* page(scene: Scene, wanted: Wanted, rest: string): AsyncGenerator<Json> {
@@ -186,9 +206,18 @@ async function* lines(scene: Scene, wanted: Wanted, rest: string): AsyncGenerato
 }
 
 async function* session(protocol: string, scene: Scene, wanted: Wanted): AsyncGenerator<Json> {
-  const { from, partition, topic = scene.topic.name, signal } = wanted
+  const { from, partition, topic = scene.topic.name, signal, selection } = wanted
   const partitions = partition === undefined ? undefined : [partition]
-  const subscribe = { type: 'subscribe', id: 's', sid: 's', topic, from, partitions, credit: PLENTY }
+  const subscribe = {
+    type: 'subscribe',
+    id: 's',
+    sid: 's',
+    topic,
+    from,
+    partitions,
+    selection,
+    credit: PLENTY,
+  }
   const frame = protocol.endsWith('bin') ? encodeBinary(subscribe) : JSON.stringify(subscribe)
   for await (const message of messages(scene, `${scene.url}/v1/ws`, { protocol, frame, signal }))
     if (message['type'] === 'records') yield* message['records'] as Json[]
@@ -229,8 +258,8 @@ export const READ_WAYS = {
       if (data !== undefined) yield 'code' in data ? { problem: data } : data
     }
   }),
-  'simple WebSocket': readWay((scene, { topic, from, partition, signal }) =>
-    messages(scene, urlOf(scene, topic, 'subscribe', { from, partition }), { signal }),
+  'simple WebSocket': readWay((scene, { topic, from, partition, signal, selection }) =>
+    messages(scene, urlOf(scene, topic, 'subscribe', { from, partition }, selection), { signal }),
   ),
   'session (JSON)': readWay((scene, wanted) => session('synod.v1.json', scene, wanted)),
   'session (binary)': readWay((scene, wanted) => session('synod.v1.bin', scene, wanted)),

@@ -1385,7 +1385,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -1408,8 +1408,20 @@ export interface components {
             from?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
+            selection?: components["schemas"]["Selection"];
             credit: components["schemas"]["SessionCredit"];
             group?: components["schemas"]["SessionGroup"];
+        };
+        /** @description Selects records. Without keys and prefixes, only the filter decides. */
+        Selection: {
+            /** @description Records with one of these keys. */
+            keys?: string[];
+            /** @description The same, for keys that are not UTF-8. */
+            keysBase64?: string[];
+            /** @description Also records whose key begins with one of these. */
+            keyPrefixes?: string[];
+            /** @description Of those, only the records that meet all terms of this filter. */
+            filter?: string;
         };
         SessionCredit: {
             /**
@@ -3076,7 +3088,7 @@ export interface components {
             records: components["schemas"]["Record"][];
             /**
              * Format: int64
-             * @description Where the next page begins.
+             * @description Where the next page begins. With `order=newest`, that page has the records below it.
              */
             nextOffset: number;
             /**
@@ -3089,6 +3101,11 @@ export interface components {
              * @description The first retained offset. Omitted if the page has an ETag.
              */
             logStart?: number;
+            /**
+             * Format: int64
+             * @description With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
+             */
+            scanned?: number;
             /** @description There was nothing more to read. */
             upToDate: boolean;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
@@ -3144,6 +3161,11 @@ export interface components {
         };
         TopicPage: {
             records: components["schemas"]["Record"][];
+            /**
+             * Format: int64
+             * @description With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
+             */
+            scanned?: number;
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
@@ -5126,7 +5148,7 @@ export interface components {
          *     - 413: `record-too-large`, `batch-too-large`
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
-         *     - 422: `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+         *     - 422: `search-too-long`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 426: `upgrade-required`
          *     - 429: `rate-limited`
          *     - 431: `headers-too-large`
@@ -5163,8 +5185,16 @@ export interface components {
         "read-after-header": string;
         /** @description The id of a broker. */
         "broker-path": string;
-        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
         "from-query": string;
+        /** @description Only records with this key. Repeat it for several keys. */
+        "key-query": string[];
+        /** @description Like `key`, for a key that is not UTF-8. */
+        "keyBase64-query": string[];
+        /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+        "keyPrefix-query": string[];
+        /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+        "filter-query": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
         /** @description List only names with this prefix. */
@@ -5193,6 +5223,8 @@ export interface components {
         "linearizable-query": "true" | "false";
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
+        /** @description `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor. */
+        "order-query": "oldest" | "newest";
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
         "maxBytes-query": number;
         /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
@@ -5439,7 +5471,7 @@ export interface operations {
     readTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description The cursor of the previous page. Use it instead of `from`. */
                 cursor?: string;
@@ -5447,6 +5479,16 @@ export interface operations {
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: components["parameters"]["redirect-query"];
+                /** @description Only records with this key. Repeat it for several keys. */
+                key?: components["parameters"]["key-query"];
+                /** @description Like `key`, for a key that is not UTF-8. */
+                keyBase64?: components["parameters"]["keyBase64-query"];
+                /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+                keyPrefix?: components["parameters"]["keyPrefix-query"];
+                /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+                filter?: components["parameters"]["filter-query"];
+                /** @description `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor. */
+                order?: components["parameters"]["order-query"];
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the records. The first record is returned even if it is larger. */
@@ -5710,7 +5752,7 @@ export interface operations {
     readPage: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`. */
                 until?: string;
@@ -5718,6 +5760,16 @@ export interface operations {
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: components["parameters"]["redirect-query"];
+                /** @description Only records with this key. Repeat it for several keys. */
+                key?: components["parameters"]["key-query"];
+                /** @description Like `key`, for a key that is not UTF-8. */
+                keyBase64?: components["parameters"]["keyBase64-query"];
+                /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+                keyPrefix?: components["parameters"]["keyPrefix-query"];
+                /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+                filter?: components["parameters"]["filter-query"];
+                /** @description `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor. */
+                order?: components["parameters"]["order-query"];
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the records. The first record is returned even if it is larger. */
@@ -5855,12 +5907,20 @@ export interface operations {
     streamTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description `false` stops at the current end of the topic, and makes `earliest` the default for `from`. */
                 follow?: "true" | "false";
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
+                /** @description Only records with this key. Repeat it for several keys. */
+                key?: components["parameters"]["key-query"];
+                /** @description Like `key`, for a key that is not UTF-8. */
+                keyBase64?: components["parameters"]["keyBase64-query"];
+                /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+                keyPrefix?: components["parameters"]["keyPrefix-query"];
+                /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+                filter?: components["parameters"]["filter-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -5901,10 +5961,18 @@ export interface operations {
     followEvents: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
+                /** @description Only records with this key. Repeat it for several keys. */
+                key?: components["parameters"]["key-query"];
+                /** @description Like `key`, for a key that is not UTF-8. */
+                keyBase64?: components["parameters"]["keyBase64-query"];
+                /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+                keyPrefix?: components["parameters"]["keyPrefix-query"];
+                /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+                filter?: components["parameters"]["filter-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -5951,10 +6019,18 @@ export interface operations {
     subscribeTopic: {
         parameters: {
             query?: {
-                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
                 partition?: components["parameters"]["partition-query"];
+                /** @description Only records with this key. Repeat it for several keys. */
+                key?: components["parameters"]["key-query"];
+                /** @description Like `key`, for a key that is not UTF-8. */
+                keyBase64?: components["parameters"]["keyBase64-query"];
+                /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+                keyPrefix?: components["parameters"]["keyPrefix-query"];
+                /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+                filter?: components["parameters"]["filter-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import type { Freshness } from '../../../services/log/port/log.ts'
+import { SELECTION_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { FreshnessOf } from '../../service/read/start.ts'
 import { topicNameSchema } from './schemas.ts'
 
@@ -109,13 +110,38 @@ export const from = z
   .openapi({
     description:
       'The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions ' +
-      'start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), ' +
+      'start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), ' +
       '`time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ' +
       'ended).',
     example: 'earliest',
   })
 
 export const partition = integerParameter('Read only this partition.', { min: 0, max: 99_999 })
+
+/** A parameter that may be repeated. `parseSelection` checks its values. */
+function listParameter(description: string, maxItems: number) {
+  return z.array(z.string()).optional().openapi({ description, maxItems })
+}
+
+/** What every read takes to select records. */
+export const selectionShape = {
+  key: listParameter('Only records with this key. Repeat it for several keys.', SELECTION_LIMITS.keys),
+  keyBase64: listParameter('Like `key`, for a key that is not UTF-8.', SELECTION_LIMITS.keys),
+  keyPrefix: listParameter(
+    'Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.',
+    SELECTION_LIMITS.keyPrefixes,
+  ),
+  filter: z
+    .string()
+    .optional()
+    .describe('Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.'),
+}
+
+export function selectionIn(query: z.output<z.ZodObject<typeof selectionShape>>): Selection | undefined {
+  const { key, keyBase64, keyPrefix, filter } = query
+  if ((key ?? keyBase64 ?? keyPrefix ?? filter) === undefined) return undefined
+  return { keys: key, keysBase64: keyBase64, keyPrefixes: keyPrefix, filter }
+}
 
 export const consistency = z
   .enum(['local', 'leader', 'linearizable'])

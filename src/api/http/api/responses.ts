@@ -36,10 +36,12 @@ export const READ_CODES = [
   'invalid-cursor',
   'offset-trimmed',
   'offset-out-of-range',
+  'search-too-long',
   'no-leader',
   'no-quorum',
   'replica-behind',
   'replica-damaged',
+  'upgrade-unfinished',
 ] as const
 
 export const redirectResponse = {

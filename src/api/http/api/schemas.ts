@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { ERROR_CODES } from '../../../base/error-codes.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
+import { SELECTION_LIMITS } from '../../../services/log/port/selection.ts'
 import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
 import { parseTimestamp } from '../records/timestamp.ts'
 
@@ -188,14 +189,36 @@ export const cursorText = z
   .string()
   .describe('The position after this read. Continue with `from=cursor:…`. At most 8 KiB.')
 
+const selectedTexts = (description: string, max: number) =>
+  bounded(z.array(z.string()).max(max)).optional().describe(description)
+
+export const selectionSchema = z
+  .strictObject({
+    keys: selectedTexts('Records with one of these keys.', SELECTION_LIMITS.keys),
+    keysBase64: selectedTexts('The same, for keys that are not UTF-8.', SELECTION_LIMITS.keys),
+    keyPrefixes: selectedTexts(
+      'Also records whose key begins with one of these.',
+      SELECTION_LIMITS.keyPrefixes,
+    ),
+    filter: z.string().optional().describe('Of those, only the records that meet all terms of this filter.'),
+  })
+  .openapi('Selection', {
+    description: 'Selects records. Without keys and prefixes, only the filter decides.',
+  })
+
+const scanned = count(
+  'With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.',
+).optional()
+
 export const pageSchema = z
   .object({
     records: z.array(recordSchema),
-    nextOffset: count('Where the next page begins.'),
+    nextOffset: count('Where the next page begins. With `order=newest`, that page has the records below it.'),
     highWatermark: count(
       'The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.',
     ).optional(),
     logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
+    scanned,
     upToDate: z.boolean().describe('There was nothing more to read.'),
     cursor: cursorText,
   })
@@ -204,6 +227,7 @@ export const pageSchema = z
 export const topicPageSchema = z
   .object({
     records: z.array(recordSchema),
+    scanned,
     upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
     cursor: cursorText,
   })

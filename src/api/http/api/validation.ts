@@ -38,6 +38,13 @@ export function queryNamesOf({ request }: RouteConfig): string[] {
   return Object.keys(shapeOf(request?.query))
 }
 
+/** The query parameters that may be repeated. */
+export function listNamesOf({ request }: RouteConfig): string[] {
+  return Object.entries(shapeOf(request?.query))
+    .filter(([, field]) => field instanceof z.ZodOptional && field.unwrap() instanceof z.ZodArray)
+    .map(([name]) => name)
+}
+
 function shapeOf(schema: unknown): Readonly<Record<string, z.ZodType>> {
   return schema instanceof z.ZodObject ? schema.shape : {}
 }

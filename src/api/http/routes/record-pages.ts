@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { ANONYMOUS } from '../../../services/access/principal.ts'
+import { readNewestPage } from '../../service/read/newest-page.ts'
 import {
   PAGE_BYTES,
   PAGE_RECORDS,
@@ -28,6 +29,8 @@ import {
   readAfter,
   recordParams,
   redirect,
+  selectionIn,
+  selectionShape,
   topicParams,
 } from '../api/parameters.ts'
 import {
@@ -53,6 +56,12 @@ const CACHED_S = 3_600
 const FORMAT_VERSION = 2
 
 const pageShape = {
+  ...selectionShape,
+  order: z.enum(['oldest', 'newest']).optional().openapi({
+    description:
+      '`newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.',
+    default: 'oldest',
+  }),
   limit: integerParameter('The maximum number of records.', PAGE_RECORDS),
   maxBytes: integerParameter(
     'The maximum size of the records. The first record is returned even if it is larger.',
@@ -123,14 +132,16 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
     },
     async handle(exchange, { params: { topic: topicName, partition }, query, headers }) {
       const { from, until } = query
+      const isNewest = query.order === 'newest'
       const target = await findTarget(exchange, {
         topicName,
         partitions: [partition],
         from,
-        fallback: 'earliest',
+        fallback: isNewest ? 'latest' : 'earliest',
+        selection: selectionIn(query),
       })
       if (redirected(exchange, query, target.topic, [partition])) return
-      const page = await readPartitionPage(
+      const page = await (isNewest ? readNewestPage : readPartitionPage)(
         exchange,
         target,
         pageRequest(exchange, topicName, query, headers),
@@ -190,16 +201,22 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
           hint: 'Send only the cursor of the previous page.',
         })
       const from = query.cursor === undefined ? query.from : fromCursor(query.cursor)
+      const isNewest = query.order === 'newest'
       const target = await findTarget(exchange, {
         topicName,
         partitions: undefined,
         from,
-        fallback: 'earliest',
+        fallback: isNewest ? 'latest' : 'earliest',
+        selection: selectionIn(query),
       })
       if (redirected(exchange, query, target.topic, target.plan.keys())) return
       sendPage(
         exchange,
-        await readTopicPage(exchange, target, pageRequest(exchange, topicName, query, headers)),
+        await (isNewest ? readNewestPage : readTopicPage)(
+          exchange,
+          target,
+          pageRequest(exchange, topicName, query, headers),
+        ),
       )
     },
   }),
@@ -291,7 +308,8 @@ function sendPage(
   members = '',
   headers: OutgoingHttpHeaders = {},
 ): void {
-  const body = `{"records":[${page.items.join(',')}],${members}"upToDate":${page.upToDate},"cursor":"${page.cursor}"}`
+  const scanned = page.scanned === undefined ? '' : `"scanned":${page.scanned},`
+  const body = `{"records":[${page.items.join(',')}],${members}${scanned}"upToDate":${page.upToDate},"cursor":"${page.cursor}"}`
   reserveUntilSent(exchange, body.length)
   sendJson(exchange.outgoing, 200, body, headers)
 }

@@ -23,6 +23,8 @@ import {
   partition,
   readAfter,
   redirect,
+  selectionIn,
+  selectionShape,
   ticket,
   topicParams,
 } from '../api/parameters.ts'
@@ -62,6 +64,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
             'true',
           ),
           partition,
+          ...selectionShape,
           consistency,
           redirect,
         }),
@@ -111,6 +114,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
         query: z.object({
           from,
           partition,
+          ...selectionShape,
           consistency,
           redirect,
           ticket,
@@ -144,10 +148,11 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
 
 function targetRequest(
   topicName: string,
-  { partition, from }: { readonly partition?: number | undefined; readonly from?: string | undefined },
+  query: z.output<z.ZodObject<typeof selectionShape & { from: typeof from; partition: typeof partition }>>,
   fallback: TargetRequest['fallback'],
 ): TargetRequest {
-  return { topicName, partitions: partition === undefined ? undefined : [partition], from, fallback }
+  const partitions = query.partition === undefined ? undefined : [query.partition]
+  return { topicName, partitions, from: query.from, fallback, selection: selectionIn(query) }
 }
 
 /** How a stream writes its records. */

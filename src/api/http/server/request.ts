@@ -9,7 +9,7 @@ export type RequestHead = Pick<
   'method' | 'url' | 'httpVersion' | 'headers' | 'rawHeaders' | 'socket'
 >
 
-export type Query = ReadonlyMap<string, string>
+export type Query = ReadonlyMap<string, string | readonly string[]>
 
 export const NO_QUERY: Query = new Map()
 
@@ -35,10 +35,13 @@ export function withoutToolParameters(search: string): string {
     .join('&')
 }
 
-/** Parses a query string. Rejects unknown and repeated parameters, so that a typo cannot silently change the result. */
-export function parseQuery(search: string, known: readonly string[]): Query {
+/**
+ * Parses a query string. Rejects unknown parameters, and repeated ones unless they are among `lists`, so that a typo cannot silently
+ * change the result.
+ */
+export function parseQuery(search: string, known: readonly string[], lists: readonly string[] = []): Query {
   if (search === '') return NO_QUERY
-  const query = new Map<string, string>()
+  const query = new Map<string, string | string[]>()
   for (const part of search.split('&')) {
     if (part === '' || ADDED_BY_TOOLS.test(part)) continue
     const equals = part.indexOf('=')
@@ -48,11 +51,14 @@ export function parseQuery(search: string, known: readonly string[]): Query {
       throw new SynodError('unknown-parameter', `There is no parameter '${written}' here.`, {
         hint: name === 'group' ? GROUP_HINT : unknownNameHint(name, known),
       })
-    if (query.has(name))
+    const value = equals === -1 ? '' : decode(part.slice(equals + 1))
+    const earlier = query.get(name)
+    if (earlier === undefined) query.set(name, lists.includes(name) ? [value] : value)
+    else if (typeof earlier !== 'string') earlier.push(value)
+    else
       throw new SynodError('invalid-parameter', `The parameter '${name}' appears twice.`, {
         hint: `Send '${name}' once.`,
       })
-    query.set(name, equals === -1 ? '' : decode(part.slice(equals + 1)))
   }
   return query
 }

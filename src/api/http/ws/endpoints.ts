@@ -11,6 +11,7 @@ import {
   partition,
   readAfter,
   redirect,
+  selectionShape,
   ticket,
   topicParams,
 } from '../api/parameters.ts'
@@ -33,6 +34,7 @@ export const SUBSCRIBE_ROUTE = {
     query: z.object({
       from,
       partition,
+      ...selectionShape,
       consistency,
       redirect,
       ticket,
@@ -74,7 +76,6 @@ export const SUBSCRIBE_ROUTE = {
     'group-not-found',
     'group-config-differs',
     'too-many-groups',
-    'upgrade-unfinished',
   ],
 } satisfies Route
 

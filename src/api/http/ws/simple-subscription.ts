@@ -8,8 +8,8 @@ import { GroupSubscription } from '../../service/groups/subscription.ts'
 import { CREDIT_MAX } from '../../service/read/credit.ts'
 import { findTarget, resolveStart, type ReadStart } from '../../service/read/start.ts'
 import { TopicSubscription } from '../../service/read/subscription.ts'
-import { freshnessOf } from '../api/parameters.ts'
-import { inputReader, queryNamesOf, type RouteInput } from '../api/validation.ts'
+import { freshnessOf, selectionIn } from '../api/parameters.ts'
+import { inputReader, listNamesOf, queryNamesOf, type RouteInput } from '../api/validation.ts'
 import type { RequestContext } from '../server/context.ts'
 import { describeError, reportSafely } from '../server/rejection.ts'
 import { parseQuery } from '../server/request.ts'
@@ -27,9 +27,18 @@ const CHUNK_BYTES_MAX = 256 * 1024
 /** Many libraries reply to a ping only when the application has read up to it. */
 const RECORDS_PER_PING = 10
 const ONLY_WITH_GROUP = ['mode', 'member'] as const
-const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const
+const ONLY_WITHOUT_GROUP = [
+  'partition',
+  'consistency',
+  'redirect',
+  'key',
+  'keyBase64',
+  'keyPrefix',
+  'filter',
+] as const
 
 const PARAMETERS = queryNamesOf(SUBSCRIBE_ROUTE)
+const LISTS = listNamesOf(SUBSCRIBE_ROUTE)
 const readInput = inputReader(SUBSCRIBE_ROUTE)
 type SubscribeQuery = RouteInput<typeof SUBSCRIBE_ROUTE>['query']
 
@@ -64,7 +73,11 @@ export async function prepareSubscription(
   topicName: string,
   requestHeaders: IncomingHttpHeaders,
 ): Promise<(connection: WebSocketConnection) => ServedSocket> {
-  const { query, headers } = readInput([topicName], parseQuery(context.search, PARAMETERS), requestHeaders)
+  const { query, headers } = readInput(
+    [topicName],
+    parseQuery(context.search, PARAMETERS, LISTS),
+    requestHeaders,
+  )
   checkGroupParameters(query)
   const style = styleOf(query)
   const { group, mode, member, from, partition } = query
@@ -73,7 +86,13 @@ export async function prepareSubscription(
     return (connection) => new SimpleSubscription(context, connection, groupSource(context, target, style))
   }
   const partitions = partition === undefined ? undefined : [partition]
-  const target = await findTarget(context, { topicName, partitions, from, fallback: 'latest' })
+  const target = await findTarget(context, {
+    topicName,
+    partitions,
+    from,
+    fallback: 'latest',
+    selection: selectionIn(query),
+  })
   const location = leaderAddress(context, query, target.topic, target.plan.keys())
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))

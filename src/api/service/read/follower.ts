@@ -11,7 +11,7 @@ import { invariant } from '../../../base/invariant.ts'
 import { isTransient, SynodError } from '../../../base/errors.ts'
 import { firstRecords, type Chunk } from './chunk.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
-import { retryDelayMs } from '../log-reads.ts'
+import { readerPlaces, retryDelayMs } from '../log-reads.ts'
 import type { Timer, Timers } from '../../../base/time/clock.ts'
 
 /** How long a read waits at the end of a partition. An idle reader costs only this pending read. */
@@ -76,6 +76,7 @@ export class TopicFollower {
   #unreadableSinceMs: number | undefined
   #topic: Topic
   #cursorCount: number
+  #placeCount: number
   #openCount = 0
   #catchUpReads = 0
   #readyBytes = 0
@@ -99,6 +100,7 @@ export class TopicFollower {
     this.#topic = topic
     this.#options = options
     this.#cursorCount = starts.size
+    this.#placeCount = readerPlaces(starts.size, options.selection)
     // Every pending read listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#abort.signal)
     for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
@@ -128,7 +130,7 @@ export class TopicFollower {
     this.#taken = undefined
     for (;;) {
       if (this.#isStopped) return undefined
-      if (this.#places?.amount !== this.#cursorCount) this.#takePlaces()
+      if (this.#places?.amount !== this.#placeCount) this.#takePlaces()
       const chunk = (this.#taken = this.#take())
       if (chunk !== undefined) return chunk
       if (this.#failure !== undefined) {
@@ -164,7 +166,7 @@ export class TopicFollower {
   #takePlaces(): void {
     this.#places?.release()
     try {
-      this.#places = this.#options.account.take('readers', this.#cursorCount)
+      this.#places = this.#options.account.take('readers', this.#placeCount)
     } catch (error) {
       this.stop()
       throw error
@@ -310,6 +312,7 @@ export class TopicFollower {
     if (topic.partitions.length <= this.#cursorCount) return
     for (const { partition } of topic.partitions.slice(this.#cursorCount)) this.#open(partition, 0)
     this.#cursorCount = topic.partitions.length
+    this.#placeCount = readerPlaces(this.#cursorCount, this.#options.selection)
     this.#topic = topic
     this.#wakeUp()
   }

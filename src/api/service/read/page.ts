@@ -6,10 +6,13 @@ import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ReadResult, StartPosition } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
 import { ClientGone, type Caller, type Need } from '../caller.ts'
-import { ONE_BATCH } from '../log-reads.ts'
+import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
 import type { ConnectionAccount } from '../resources/connection-account.ts'
 import { encodeCursor } from './cursor.ts'
+import { PageScan } from './page-scan.ts'
+import { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
 import { parseFrom, type StartPlan } from './start-position.ts'
 import { readNeed, resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
@@ -19,7 +22,7 @@ export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
 export const WAIT_MS_MAX = 60_000
 
 /** Partitions that are read at the same time for one page. */
-const CONCURRENT_READS_MAX = 8
+export const CONCURRENT_READS_MAX = 8
 
 export interface PageBounds {
   readonly recordsMax: number
@@ -27,7 +30,7 @@ export interface PageBounds {
   readonly bytesMax: number
 }
 
-type Encoded = string | Uint8Array
+export type Encoded = string | Uint8Array
 
 export interface PageRequest<Item extends Encoded> extends PageBounds {
   /** How long to wait for the first record. */
@@ -43,6 +46,8 @@ export interface TopicPage<Item> {
   /** There was nothing more to read. */
   readonly upToDate: boolean
   readonly cursor: string
+  /** With a selection: the records that were looked at. */
+  readonly scanned: number | undefined
 }
 
 export interface PartitionPage<Item> extends TopicPage<Item> {
@@ -134,7 +139,7 @@ export async function readRecord(
  */
 export async function readPartitionPage<Item extends Encoded>(
   caller: Caller,
-  { topic, plan }: ReadTarget,
+  { topic, plan, selection }: ReadTarget,
   request: PageRequest<Item>,
   until: string | undefined,
 ): Promise<PartitionPage<Item>> {
@@ -143,15 +148,18 @@ export async function readPartitionPage<Item extends Encoded>(
   caller.authorize(need)
   const [partition, start] = onlyPosition(plan)
   const freshness = request.freshnessOf(partition)
-  const offsetOf = (position: StartPosition) =>
-    position.kind === 'offset' ? position.offset : log.resolve(topic, partition, position, freshness)
-  const fromOffset = await offsetOf(start)
-  const context = { topic, partitions: [partition], fallback: 'latest' } as const
-  const end = until === undefined ? undefined : parseFrom(until, context).get(partition)
-  const untilOffset = end === undefined ? Infinity : await offsetOf(end)
+  const search = new PositionSearch(caller, topic, selection)
+  const fromOffset =
+    start.kind === 'offset' ? start.offset : await search.offsetOf(partition, start, freshness)
+  const end =
+    until === undefined
+      ? undefined
+      : await untilOffsetOf(search, topic, partition, until, request.freshnessOf)
+  const untilOffset = end?.offset ?? Infinity
   const { recordsMax, bytesMax } = request
+  const scan = selection && { selection, untilOffset: end?.offset }
   const read = (waitMs: number, signal?: AbortSignal) =>
-    log.read({ topic, partition, fromOffset, recordsMax, bytesMax, waitMs, signal, freshness })
+    log.read({ topic, partition, fromOffset, recordsMax, bytesMax, waitMs, signal, freshness, ...scan })
   const waitThenRead = (signal: AbortSignal) =>
     read(request.waitMs, signal).catch((error: unknown) => {
       if (!signal.aborted || (error instanceof SynodError && error !== signal.reason)) throw error
@@ -160,19 +168,26 @@ export async function readPartitionPage<Item extends Encoded>(
       return read(0)
     })
   const waits = request.waitMs > 0 && fromOffset < untilOffset
-  const result = await (waits ? whileWaiting(caller, need, request, waitThenRead) : read(0))
+  const places = selection && caller.account.take('readers', readerPlaces(1, selection))
+  let result: ReadResult
+  try {
+    result = await (waits ? whileWaiting(caller, need, request, waitThenRead) : read(0))
+  } finally {
+    places?.release()
+  }
 
   const page = new PageItems<Item>(request)
   const nextOffset = await fillFrom(caller, page, request, { partition, fromOffset, untilOffset, result })
   caller.authorizeAgain(need)
   const isComplete = page.room.recordsMax === 0 || (nextOffset === untilOffset && nextOffset > fromOffset)
-  const isImmutable =
-    isComplete && start.kind === 'offset' && end?.kind === 'offset' && !isCompacted(topic.config)
+  const isFixed = start.kind === 'offset' && end?.isFixed === true
+  const isImmutable = isComplete && isFixed && selection === undefined && !isCompacted(topic.config)
   const positions = new Map([[partition, nextOffset]])
   return {
     items: page.items,
     upToDate: nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result))),
     cursor: encodeCursor({ topicId: topic.id, isWholeTopic: false, positions, firstPartition: 0 }),
+    scanned: result.scanned?.records,
     partition,
     fromOffset,
     nextOffset,
@@ -182,41 +197,70 @@ export async function readPartitionPage<Item extends Encoded>(
   }
 }
 
+/** Resolves the parameter `until`. Errors: those of `parseFrom` and `PositionSearch.offsetOf`. */
+export async function untilOffsetOf(
+  search: PositionSearch,
+  topic: Topic,
+  partition: number,
+  until: string,
+  freshnessOf: FreshnessOf,
+): Promise<{ readonly offset: number; readonly isFixed: boolean }> {
+  const end = parseFrom(until, { topic, partitions: [partition], fallback: 'latest' }).get(partition)!
+  if (end.kind === 'offset') return { offset: end.offset, isFixed: true }
+  return { offset: await search.offsetOf(partition, end, freshnessOf(partition)), isFixed: false }
+}
+
 /** Reads a page of all partitions, visited round-robin. Errors: those of `readPartitionPage` and `resolveStart`. */
 export async function readTopicPage<Item extends Encoded>(
   caller: Caller,
-  { topic, plan, cursor }: ReadTarget,
+  target: ReadTarget,
   request: PageRequest<Item>,
 ): Promise<TopicPage<Item>> {
+  const { topic, cursor, selection } = target
   const need = readNeed(topic.name)
   caller.authorize(need)
-  // Plain offsets are validated later, when their partition is read.
-  const unresolved = new Map([...plan].filter(([, { kind }]) => kind !== 'offset'))
-  const found = await resolvePlan(caller, { topic, plan: unresolved }, request.freshnessOf)
-  const positions = new Map<number, number>()
-  for (const [partition, position] of plan)
-    positions.set(partition, position.kind === 'offset' ? position.offset : found.get(partition)!)
+  const positions = await resolvePlan(caller, target, request.freshnessOf, false)
   const first = cursor?.firstPartition ?? 0
-  const round = { topic, positions, firstPartition: first < positions.size ? first : 0 }
-  const places = caller.account.take('readers', positions.size)
+  const scan = new PageScan(caller.options.timers)
+  let round: Round = { topic, selection, scan, positions, firstPartition: first < positions.size ? first : 0 }
+  const page = new PageItems<Item>(request)
+  const places = caller.account.take('readers', readerPlaces(positions.size, selection))
   try {
-    let page = await readRound(caller, round, request)
-    if (page.items.length === 0 && request.waitMs > 0) {
+    round = await readRounds(caller, round, request, page)
+    if (page.items.length === 0 && request.waitMs > 0 && (round.isUpToDate === true || !scan.isSpent)) {
       const wait = (signal: AbortSignal) => awaitAny(caller, round, request.waitMs, signal)
-      page = await readRound(caller, await whileWaiting(caller, need, request, wait), request)
+      round = await whileWaiting(caller, need, request, wait)
+      scan.resume()
+      round = await readRounds(caller, round, request, page)
     }
     caller.authorizeAgain(need)
-    return page
   } finally {
     places.release()
   }
+  return {
+    items: page.items,
+    upToDate: round.isUpToDate === true,
+    cursor: encodeCursor({
+      topicId: topic.id,
+      isWholeTopic: true,
+      positions: round.positions,
+      firstPartition: round.firstPartition,
+    }),
+    scanned: selection && scan.records,
+  }
 }
 
-/** The partitions of a whole topic, and where a page begins in each. */
+/** The partitions of a whole topic, and where a page goes on in each. */
 interface Round {
   readonly topic: Topic
+  readonly selection: Selection | undefined
+  readonly scan: PageScan
   readonly positions: ReadonlyMap<number, number>
   readonly firstPartition: number
+  /** The round before found nothing more to read. */
+  readonly isUpToDate?: boolean
+  /** In the round before, a partition had more records than it returned or scanned. */
+  readonly hasMore?: boolean
 }
 
 interface PartitionRead {
@@ -226,43 +270,60 @@ interface PartitionRead {
   readonly result: ReadResult
 }
 
-/** Reads each partition once, a few at a time, until the page is full. */
+/** Each scan gets only a share of the page's bounds, so a page with a selection goes on while some are left. */
+async function readRounds<Item extends Encoded>(
+  caller: Caller,
+  first: Round,
+  request: PageRequest<Item>,
+  page: PageItems<Item>,
+): Promise<Round> {
+  let round = await readRound(caller, first, request, page)
+  while (round.selection !== undefined && round.hasMore === true && !page.isFull && !round.scan.isSpent)
+    round = await readRound(caller, round, request, page)
+  return round
+}
+
+/** Reads each partition once, a few at a time, until the page is full or has scanned enough. */
 async function readRound<Item extends Encoded>(
   caller: Caller,
   round: Round,
   request: PageRequest<Item>,
-): Promise<TopicPage<Item>> {
-  const { topic } = round
-  const page = new PageItems<Item>(request)
+  page: PageItems<Item>,
+): Promise<Round> {
+  const { topic, selection, scan } = round
   const positions = new Map(round.positions)
   const count = positions.size
   let { firstPartition } = round
-  let upToDate = true
+  let isUpToDate = true
+  let hasMore = false
   for (let at = 0; at < count && !page.isFull; at += CONCURRENT_READS_MAX) {
+    if (at > 0 && scan.isSpent)
+      return { ...round, positions, firstPartition: (firstPartition + at) % count, isUpToDate: false }
     const length = Math.min(CONCURRENT_READS_MAX, count - at)
     const { recordsMax, bytesMax } = page.room
     const share = { recordsMax, bytesMax: Math.ceil(bytesMax / length), waitMs: 0, signal: undefined }
+    const selected = selection && { selection, scanBytesMax: scan.share(length) }
     const reads = Array.from({ length }, async (_, index): Promise<PartitionRead> => {
       const partition = (round.firstPartition + at + index) % count
       const fromOffset = positions.get(partition)!
       const freshness = request.freshnessOf(partition)
-      const result = await caller.log.read({ topic, partition, fromOffset, ...share, freshness })
-      return { partition, fromOffset, untilOffset: Infinity, result }
+      const result = await caller.log.read({ topic, partition, fromOffset, ...share, ...selected, freshness })
+      return { partition, fromOffset, untilOffset: Infinity, result: scan.add(result) }
     })
     for (const read of await Promise.all(reads)) {
       const countBefore = page.items.length
       const nextOffset = await fillFrom(caller, page, request, read, PARTITION_BYTES)
       positions.set(read.partition, nextOffset)
-      upToDate &&= nextOffset >= knownEnd(read.result)
+      isUpToDate &&= nextOffset >= knownEnd(read.result)
+      hasMore ||= nextOffset > read.fromOffset && nextOffset < read.result.highWatermark
       if (!page.isFull) continue
       // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
       firstPartition = page.items.length > countBefore ? (read.partition + 1) % count : read.partition
-      upToDate &&= count === 1
+      isUpToDate &&= count === 1
       break
     }
   }
-  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, positions, firstPartition })
-  return { items: page.items, upToDate, cursor }
+  return { ...round, positions, firstPartition, isUpToDate, hasMore }
 }
 
 /** Adds the records that fit, in the caller's turn, and returns the next offset. `extraBytes` makes that turn longer. */
@@ -303,8 +364,8 @@ async function whileWaiting<Result>(
 }
 
 /**
- * Resolves when any partition has a new record, or on timeout. Ignores errors, because the next read reports them. The
- * result includes the partitions that were added meanwhile.
+ * Resolves when any partition has a new record that matches, or on timeout. Ignores errors, because the next read reports them. The
+ * result includes the partitions that were added meanwhile, and has moved over the records that do not match.
  */
 async function awaitAny(
   { log, ports }: Caller,
@@ -316,14 +377,32 @@ async function awaitAny(
   const signal = AbortSignal.any([over.signal, ended])
   // Each partition's read listens to this signal, and there can be a thousand.
   setMaxListeners(0, signal)
-  let { topic } = round
+  const { selection, scan } = round
+  let { topic, firstPartition } = round
   const positions = new Map(round.positions)
+  const selected = selection && { selection, scanBytesMax: scan.share(positions.size) }
+  const reads: Promise<void>[] = []
   let unwatch: (() => void) | undefined
-  await new Promise((end) => {
-    const wait = (partition: number, fromOffset: number) =>
-      void log
-        .read({ topic, partition, fromOffset, ...ONE_BATCH, waitMs, signal, isFollowing: true })
-        .then(end, end)
+  await new Promise<unknown>((end) => {
+    const wait = (partition: number, fromOffset: number) => {
+      const skip = (result: ReadResult): void => {
+        if (selection === undefined) return
+        const [match] = scan.add(result).batches
+        positions.set(partition, match?.baseOffset ?? result.nextOffset)
+        if (match !== undefined) firstPartition = partition
+      }
+      const read = {
+        topic,
+        partition,
+        fromOffset,
+        ...ONE_BATCH,
+        ...selected,
+        waitMs,
+        signal,
+        isFollowing: true,
+      }
+      reads.push(log.read(read).then(skip).then(end, end))
+    }
     for (const [partition, fromOffset] of positions) wait(partition, fromOffset)
     unwatch = ports.topics.watch(topic.name, (changed) => {
       if (changed.id !== topic.id || changed.partitions.length <= positions.size) return
@@ -336,10 +415,11 @@ async function awaitAny(
   })
   unwatch?.()
   over.abort()
-  return { ...round, topic, positions }
+  if (selection !== undefined) await Promise.all(reads)
+  return { ...round, topic, positions, firstPartition }
 }
 
-function checkConnected(account: ConnectionAccount): void {
+export function checkConnected(account: ConnectionAccount): void {
   if (account.isEnded) throw new ClientGone('The client disconnected before its page was read.')
 }
 

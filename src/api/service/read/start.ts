@@ -1,12 +1,13 @@
-import { SynodError } from '../../../base/errors.ts'
+import { requireLevel, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Freshness, Log, StartPosition } from '../../../services/log/port/log.ts'
-import type { Selection } from '../../../services/log/port/selection.ts'
+import type { Freshness, Log } from '../../../services/log/port/log.ts'
+import { parseSelection, SELECTION_LEVEL, type Selection } from '../../../services/log/port/selection.ts'
 import type { Caller, Need } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
 import { findPartition, findTopic } from '../topics.ts'
 import type { Cursor } from './cursor.ts'
+import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { cursorIn, isCursor, parseFrom, type StartPlan } from './start-position.ts'
 
@@ -25,6 +26,7 @@ export interface TargetRequest {
   /** See `parseFrom`. */
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
+  /** As the caller sent it. */
   readonly selection?: Selection | undefined
 }
 
@@ -56,10 +58,14 @@ export function readNeed(topicName: string): Need {
   return { rule: 'read', topic: topicName }
 }
 
-/** Errors: 'partition-not-found', and those of `Caller.authorize`, `findTopic` and `parseFrom`. */
+/** Errors: 'partition-not-found', 'upgrade-unfinished', and those of `Caller.authorize`, `parseSelection`, `findTopic` and `parseFrom`. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
-  const { topicName, from, fallback, selection } = request
+  const { topicName, from, fallback } = request
   caller.authorize(readNeed(topicName))
+  const selection = request.selection && parseSelection(request.selection)
+  // An older broker would ignore the selection, and return all records.
+  if (selection !== undefined)
+    requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Selecting records')
   let topic = await findTopic(caller, topicName)
   const cursor = cursorIn(from)
   // A cursor from another broker may refer to a topic id or to partitions that this broker has not learned yet.
@@ -76,7 +82,7 @@ export async function findTarget(caller: Caller, request: TargetRequest): Promis
 /**
  * Resolves each start position to an offset. Call it before the response begins, so that 'latest' is fixed before the client sees
  * that it is subscribed. Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind',
- * 'overloaded', and those of `Caller.authorize`.
+ * 'overloaded', 'search-too-long', and those of `Caller.authorize`.
  */
 export async function resolveStart(
   caller: Caller,
@@ -144,21 +150,33 @@ export async function resumeOrRestart(
   }
 }
 
-/** The offset of each position, for a caller that has been authorized. Errors: those of `resolveStart`. */
+/**
+ * The offset of each position, for a caller that has been authorized. A page validates explicit offsets by reading them, so it needs no
+ * `checksOffsets`. Errors: those of `resolveStart`.
+ */
 export async function resolvePlan(
-  { account, log, options }: Caller,
-  { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
+  caller: Caller,
+  { topic, plan, selection }: Pick<ReadTarget, 'topic' | 'plan' | 'selection'>,
   freshnessOf?: FreshnessOf,
+  checksOffsets = true,
 ): Promise<ReadonlyMap<number, number>> {
-  const places = account.take('readers', plan.size)
-  const waiting = [...plan]
-  const offsets = new Map<number, number>(waiting.map(([partition]) => [partition, 0]))
+  const { account, log, options } = caller
+  const search = new PositionSearch(caller, topic, selection)
+  const waiting = [...plan].filter(([, { kind }]) => checksOffsets || kind !== 'offset')
+  const places = account.take('readers', waiting.length)
+  const offsets = new Map<number, number>()
+  for (const [partition, position] of plan)
+    offsets.set(partition, position.kind === 'offset' ? position.offset : 0)
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [partition, position] = next
       if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
       if (places.amount === 0) throw places.pool.overloaded()
-      const attempt = () => offsetOf(log, topic, [partition, position], freshnessOf?.(partition))
+      const freshness = freshnessOf?.(partition)
+      const attempt = () =>
+        position.kind === 'offset'
+          ? checkedOffset(log, topic, [partition, position.offset], freshness)
+          : search.offsetOf(partition, position, freshness)
       offsets.set(partition, await retryFor(RETRY_FOR_MS, options.timers, attempt))
     }
   }
@@ -169,13 +187,12 @@ export async function resolvePlan(
 }
 
 /** Validates an explicit offset by reading it, which fails if it is trimmed or out of range. */
-async function offsetOf(
+async function checkedOffset(
   log: Log,
   topic: Topic,
-  [partition, position]: readonly [number, StartPosition],
+  [partition, offset]: readonly [number, number],
   freshness: Freshness | undefined,
 ): Promise<number> {
-  if (position.kind !== 'offset') return log.resolve(topic, partition, position, freshness)
-  await log.read({ topic, partition, fromOffset: position.offset, ...ONE_BATCH, freshness })
-  return position.offset
+  await log.read({ topic, partition, fromOffset: offset, ...ONE_BATCH, freshness })
+  return offset
 }

@@ -89,6 +89,10 @@ export interface ScanOptions {
   readonly scanBytesMax?: number | undefined
 }
 
+export function isScan({ selection, isBackward }: ScanOptions): boolean {
+  return selection !== undefined || isBackward === true
+}
+
 export interface Scanned {
   readonly records: number
   readonly bytes: number

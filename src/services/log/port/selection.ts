@@ -1,11 +1,25 @@
 import { isUtf8 } from 'node:buffer'
 
 import { SynodError } from '../../../base/errors.ts'
+import { matchesFilter } from '../../../base/filter/match.ts'
+import { parseFilter, type Term } from '../../../base/filter/parse.ts'
+import { Searchable } from '../../../base/filter/searchable.ts'
+import { invariant } from '../../../base/invariant.ts'
 import type { StoredRecord, TextOrBytes } from './record.ts'
 
 /** An older broker cannot scan, and would drop a selection that it finds in a group's settings. */
 export const SELECTION_LEVEL = 3
 export const SELECTION_LIMITS = { keys: 100, keyPrefixes: 100, bytes: 16 * 1024 } as const
+/**
+ * A scan ends after `bytes`, or after `ms` once it has looked at `bytesInAnyTime`. A smaller record than `recordBytesMin` counts as
+ * that size, because it takes as long.
+ */
+export const SCAN_LIMITS = {
+  bytes: 16 * 1024 * 1024,
+  ms: 100,
+  bytesInAnyTime: 256 * 1024,
+  recordBytesMin: 32,
+} as const
 
 /**
  * Which records a reader wants. It is plain JSON, so it can travel between brokers and be stored. A record matches if its key is
@@ -72,7 +86,9 @@ export function parseSelection(
       return key
     throw reject(`The key '${text.slice(0, 80)}' is not valid base64.`, 'In a URL, write + as %2B.')
   })
-  if (filter.trim() !== '') throw reject('This broker has no filters yet.', 'Leave the filter out.')
+  const parsed = parseFilter(filter)
+  if ('mistake' in parsed)
+    throw reject(`The filter has a mistake at character ${parsed.position}.`, parsed.mistake)
   const selection = {
     ...selectionOfKeys([...keys, ...decoded]),
     ...(keyPrefixes.length > 0 && { keyPrefixes: sortedSet(keyPrefixes) }),
@@ -112,12 +128,16 @@ class Matcher {
   readonly hasFilter: boolean
   readonly #keys: ReadonlySet<string>
   readonly #prefixes: readonly string[]
+  readonly #terms: readonly Term[]
 
   constructor(selection: Selection) {
     this.#keys = new Set(selectedKeys(selection).map((key) => key.toString('latin1')))
     this.#prefixes = (selection.keyPrefixes ?? []).map((prefix) => Buffer.from(prefix).toString('latin1'))
     this.isByKeys = this.#keys.size > 0 && this.#prefixes.length === 0
-    this.hasFilter = selection.filter !== undefined
+    const parsed = parseFilter(selection.filter ?? '')
+    invariant('terms' in parsed, 'A selection is checked before it is used.')
+    this.#terms = parsed.terms
+    this.hasFilter = parsed.terms.length > 0
   }
 
   matches(record: StoredRecord): boolean {
@@ -133,8 +153,13 @@ class Matcher {
     return this.#keys.has(bytes) || this.#prefixes.some((prefix) => bytes.startsWith(prefix))
   }
 
-  passesFilter(_record: StoredRecord): boolean {
-    return true
+  /** The second half. It adds the filter's steps to `work`. */
+  passesFilter(record: StoredRecord, work = { steps: 0 }): boolean {
+    if (!this.hasFilter) return true
+    const searchable = new Searchable(record)
+    const passes = matchesFilter(this.#terms, searchable)
+    work.steps += searchable.steps.count
+    return passes
   }
 }
 

@@ -134,11 +134,13 @@ export interface EncodedRecord {
   readonly bytes: Buffer
 }
 
-/** All records of the batch, in order. Throws `MalformedBatchError`. */
-export function encodedRecords(batch: CommittedBatch): EncodedRecord[] {
+/** The records from offset `from` up to offset `until`, in order. Throws `MalformedBatchError`. */
+export function encodedRecords(batch: CommittedBatch, from = 0, until = Infinity): EncodedRecord[] {
   const body = batchBody(batch)
+  const [first, last] = [batch.indexAt(from), batch.indexAt(until)]
   const records: EncodedRecord[] = []
   eachRecord(body, peekBatch(body), (start, end, index) => {
+    if (index < first || index >= last) return
     const bytes = body.subarray(start, end)
     records.push({ offset: batch.offsetOf(index), appendedAtMs: batch.appendedAtMsOf(index), bytes })
   })

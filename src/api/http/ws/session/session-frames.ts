@@ -12,6 +12,7 @@ import {
   receiptSchema,
   recordInputSchema,
   recordSchema,
+  selectionSchema,
   topicNameSchema,
 } from '../../api/schemas.ts'
 import { afterSchema, feedEventSchema, FEEDS, type FeedName } from '../../feeds/feeds.ts'
@@ -54,6 +55,7 @@ const subscribe = z
       .openapi({ description: 'Default: all partitions, including those added later.' }),
     from: from.optional(),
     cursor: cursorText.optional(),
+    selection: selectionSchema.optional(),
     credit,
     ...GROUP_FIELDS.subscribe,
   })

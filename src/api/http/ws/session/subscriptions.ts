@@ -106,13 +106,19 @@ export class TopicInSession implements SessionSubscription {
   /** Errors: 'invalid-field', and those of `findTarget` and `resumeStart`. */
   async #moveTo({ id, from, cursor }: ClientFrameOf<'subscribe' | 'seek'>): Promise<void> {
     const { caller } = this.#link
-    const { sid, topic: topicName, partitions } = this.#frame
+    const { sid, topic: topicName, partitions, selection } = this.#frame
     if (cursor !== undefined && from !== undefined)
       throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
         hint: 'Give one of the two.',
       })
     const wanted = cursor === undefined ? from : fromCursor(cursor)
-    const target = await findTarget(caller, { topicName, partitions, from: wanted, fallback: 'latest' })
+    const target = await findTarget(caller, {
+      topicName,
+      partitions,
+      from: wanted,
+      fallback: 'latest',
+      selection,
+    })
     const start = await resumeStart(caller, target)
     if (this.#isStopped) return
     const options = { bytesMax: CHUNK_BYTES_MAX, givesUp: true, onRevoked: this.#fail }
@@ -195,7 +201,9 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     const { caller } = this.#link
     const { id, sid, topic, from, group } = this.#frame
     if (caller.service.closing.aborted) throw draining()
-    const excluded = (['cursor', 'partitions'] as const).find((field) => this.#frame[field] !== undefined)
+    const excluded = (['cursor', 'partitions', 'selection'] as const).find(
+      (field) => this.#frame[field] !== undefined,
+    )
     if (excluded !== undefined) {
       const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
       throw fieldError(

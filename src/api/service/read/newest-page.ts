@@ -1,0 +1,157 @@
+import { requireLevel, SynodError } from '../../../base/errors.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import type { ReadResult } from '../../../services/log/port/log.ts'
+import type { StoredRecord } from '../../../services/log/port/record.ts'
+import { SELECTION_LEVEL } from '../../../services/log/port/selection.ts'
+import type { Caller } from '../caller.ts'
+import { encodeCursor } from './cursor.ts'
+import { PageScan } from './page-scan.ts'
+import {
+  checkConnected,
+  CONCURRENT_READS_MAX,
+  PageItems,
+  untilOffsetOf,
+  type Encoded,
+  type PageRequest,
+  type PartitionPage,
+} from './page.ts'
+import { PositionSearch } from './position-search.ts'
+import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
+import { readNeed, resolvePlan, type ReadTarget } from './start.ts'
+
+/** One partition of a page that is read backwards. */
+class Lane {
+  readonly partition: number
+  readonly fromOffset: number
+  /** The oldest first, so the next one is the last. */
+  waiting: { readonly record: StoredRecord; readonly appendedAtMs: number }[] = []
+  /** The log has been read down to here. */
+  readTo: number
+  floor: number
+  latest: ReadResult | undefined
+  readCount = 0
+
+  constructor(partition: number, fromOffset: number, floor: number) {
+    this.partition = partition
+    this.fromOffset = this.readTo = fromOffset
+    this.floor = floor
+  }
+
+  /** Its next record is not known yet. */
+  get isDry(): boolean {
+    return this.waiting.length === 0 && (this.latest === undefined || this.readTo > this.floor)
+  }
+
+  /** The next page has the records below this offset. */
+  get position(): number {
+    const next = this.waiting.at(-1)
+    return next === undefined ? this.readTo : next.record.offset + 1
+  }
+
+  fill(result: ReadResult): void {
+    this.waiting = result.batches.flatMap((batch) =>
+      batch.records.map((record, index) => ({ record, appendedAtMs: batch.appendedAtMsOf(index) })),
+    )
+    this.readTo = result.nextOffset
+    this.floor = Math.max(this.floor, result.logStart)
+    this.latest = result
+    this.readCount++
+  }
+}
+
+/**
+ * Reads the records before the target's start, the newest first. It merges the partitions by append time. Once the page has scanned
+ * all that it may, it goes on without the partitions whose next record it has not found. `until` is for a target of one partition,
+ * and so are the fields that a `TopicPage` lacks. Errors: 'invalid-parameter', 'upgrade-unfinished', and those of `readTopicPage`.
+ */
+export async function readNewestPage<Item extends Encoded>(
+  caller: Caller,
+  target: ReadTarget,
+  request: PageRequest<Item>,
+  until?: string,
+): Promise<PartitionPage<Item>> {
+  const { topic, selection, isWholeTopic } = target
+  const { account } = caller
+  const need = readNeed(topic.name)
+  caller.authorize(need)
+  requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Reading the newest records first')
+  if (request.waitMs > 0)
+    throw new SynodError('invalid-parameter', "'wait' and order=newest cannot be combined.", {
+      hint: 'No older record will arrive. To wait for new ones, leave out the order.',
+    })
+  const starts = [...(await resolvePlan(caller, target, request.freshnessOf, false))]
+  const search = new PositionSearch(caller, topic, selection)
+  const end =
+    until === undefined
+      ? undefined
+      : await untilOffsetOf(search, topic, starts[0]![0], until, request.freshnessOf)
+  const first = (target.cursor?.firstPartition ?? 0) % starts.length
+  const lanes = [...starts.slice(first), ...starts.slice(0, first)].map(
+    ([partition, offset]) => new Lane(partition, offset, end?.offset ?? 0),
+  )
+  const page = new PageItems<Item>(request)
+  const scan = new PageScan(caller.options.timers)
+  const claims: Claim[] = [account.take('readers', lanes.length)]
+
+  const refill = async (lane: Lane, concurrent: number): Promise<void> => {
+    const { partition, readTo: fromOffset, floor: untilOffset } = lane
+    const { recordsMax, bytesMax } = page.room
+    // A partition that keeps running dry has more than its share of the newest records.
+    const part = Math.min(1, 2 ** lane.readCount / lanes.length)
+    const bounds = { recordsMax: Math.ceil(recordsMax * part), bytesMax: Math.ceil(bytesMax * part) }
+    const how = { selection, isBackward: true, untilOffset, scanBytesMax: scan.share(concurrent) }
+    const freshness = request.freshnessOf(partition)
+    const read = { topic, partition, fromOffset, ...bounds, ...how, freshness, waitMs: 0, signal: undefined }
+    const result = scan.add(await caller.log.read(read))
+    checkConnected(account)
+    const byteCount = result.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
+    await encodingTurn(account, byteCount + PARTITION_BYTES)
+    if (byteCount > 0) claims.push(account.take('responses', byteCount))
+    lane.fill(result)
+  }
+
+  try {
+    while (!page.isFull) {
+      const dry = scan.isSpent ? [] : lanes.filter((lane) => lane.isDry)
+      if (dry.length > 0) {
+        const some = dry.sort((a, b) => a.readCount - b.readCount).slice(0, CONCURRENT_READS_MAX)
+        // All reads must have ended before their claims are released.
+        for (const outcome of await Promise.allSettled(some.map((lane) => refill(lane, some.length))))
+          if (outcome.status === 'rejected') throw outcome.reason
+        continue
+      }
+      const lane = newestOf(lanes)
+      if (lane === undefined || !page.add(request.encode(lane.partition, lane.waiting.at(-1)!.record))) break
+      lane.waiting.pop()
+    }
+  } finally {
+    for (const claim of claims) claim.release()
+  }
+  caller.authorizeAgain(need)
+  const positions = new Map(lanes.map((lane) => [lane.partition, lane.position]))
+  const unread = lanes.find((lane) => lane.latest === undefined)
+  const firstPartition = isWholeTopic ? (unread?.partition ?? 0) : 0
+  const { partition, fromOffset, position, latest } = lanes[0]!
+  return {
+    items: page.items,
+    upToDate: lanes.every((lane) => lane.waiting.length === 0 && !lane.isDry),
+    cursor: encodeCursor({ topicId: topic.id, isWholeTopic, positions, firstPartition }),
+    scanned: selection && scan.records,
+    partition,
+    fromOffset,
+    nextOffset: position,
+    isImmutable: false,
+    logStart: latest!.logStart,
+    highWatermark: latest!.isPartial === true ? undefined : latest!.highWatermark,
+  }
+}
+
+function newestOf(lanes: readonly Lane[]): Lane | undefined {
+  let newest: Lane | undefined
+  let newestMs = -Infinity
+  for (const lane of lanes) {
+    const atMs = lane.waiting.at(-1)?.appendedAtMs ?? -Infinity
+    if (atMs > newestMs) [newest, newestMs] = [lane, atMs]
+  }
+  return newest
+}

@@ -1,0 +1,38 @@
+import type { Timers } from '../../../base/time/clock.ts'
+import type { ReadResult } from '../../../services/log/port/log.ts'
+import { SCAN_LIMITS } from '../../../services/log/port/selection.ts'
+
+/** Keeps all scans of one page within the bounds of a single scan. */
+export class PageScan {
+  /** The records that were looked at. */
+  records = 0
+  readonly #timers: Timers
+  #bytes = 0
+  #startedMs: number
+
+  constructor(timers: Timers) {
+    this.#timers = timers
+    this.#startedMs = timers.nowMs()
+  }
+
+  get isSpent(): boolean {
+    const isLate = this.#timers.nowMs() - this.#startedMs >= SCAN_LIMITS.ms
+    return this.#bytes >= (isLate ? SCAN_LIMITS.bytesInAnyTime : SCAN_LIMITS.bytes)
+  }
+
+  /** The `scanBytesMax` for each of `count` concurrent scans. */
+  share(count: number): number {
+    return Math.max(1, Math.ceil((SCAN_LIMITS.bytes - this.#bytes) / count))
+  }
+
+  add(result: ReadResult): ReadResult {
+    this.records += result.scanned?.records ?? 0
+    this.#bytes += result.scanned?.bytes ?? 0
+    return result
+  }
+
+  /** A wait does not count as time spent. */
+  resume(): void {
+    this.#startedMs = this.#timers.nowMs()
+  }
+}

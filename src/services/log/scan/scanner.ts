@@ -1,0 +1,163 @@
+import { hasCode } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import { WorkQueue } from '../../../base/pools/work-queue.ts'
+import type { ReadResult } from '../port/log.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import { selectedKeys } from '../port/selection.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { KeyOffsets } from './key-offsets.ts'
+import { Scan, type ScanRequest, type ScanTools } from './scan.ts'
+
+/** The size of each plain read. */
+export const SCAN_STEP = { recordsMax: 10_000, bytesMax: 256 * 1024 }
+/** The offsets that a backward scan reads first. It adapts that number to the size of the records. */
+const FIRST_WIDTH = 16
+/** Offsets in one request to the index. */
+const CANDIDATES = { min: 16, max: 256 }
+const OWN_WORK: Holder = { group: 'scans', caller: '', isAdmin: false }
+
+/** Runs the scans of this broker's replicas. It builds on their plain read, and never waits for new records. */
+export class Scanner {
+  /** A running scan holds batches for which no caller is charged yet. */
+  readonly queue = new WorkQueue({
+    name: 'scans',
+    unit: 'places for scans that wait',
+    capacity: 50_000,
+    runningMax: 8,
+  })
+  readonly #tools: ScanTools
+  readonly #index: KeyOffsets | undefined
+
+  constructor(tools: ScanTools, index?: KeyOffsets) {
+    this.#tools = tools
+    this.#index = index
+  }
+
+  /** Errors: 'overloaded', and those of `Partition.read`. */
+  scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
+    return this.queue.run(request.holder ?? OWN_WORK, async () => {
+      const { highWatermark, isCurrent } = partition
+      const scan = new Scan(request, this.#tools)
+      const walk = new Walk(scan, partition, request, this.#index)
+      await (scan.isBackward ? walk.backward() : walk.forward(highWatermark))
+      const read = { ...scan.result(), logStart: partition.logStart, highWatermark }
+      return isCurrent ? read : { ...read, isPartial: true }
+    })
+  }
+}
+
+/** Chooses which records a scan looks at, and reads them. */
+class Walk {
+  readonly #scan: Scan
+  readonly #partition: Partition
+  readonly #request: ScanRequest
+  readonly #index: KeyOffsets | undefined
+  /** The batch of the latest candidate. */
+  #batch: CommittedBatch | undefined
+
+  constructor(scan: Scan, partition: Partition, request: ScanRequest, index: KeyOffsets | undefined) {
+    this.#scan = scan
+    this.#partition = partition
+    this.#request = request
+    this.#index = scan.matcher?.isByKeys === true ? index : undefined
+  }
+
+  async forward(highWatermark: number): Promise<void> {
+    const { fromOffset, untilOffset = Infinity, candidates } = this.#request
+    this.#partition.checkReadable(fromOffset)
+    const goal = Math.max(fromOffset, Math.min(untilOffset, highWatermark))
+    if (candidates !== undefined) {
+      const known = candidates.filter((offset) => offset < goal)
+      if (await this.#lookAtEach(known, false)) this.#scan.position = goal
+      return
+    }
+    await this.#useIndex(Math.max(fromOffset, Math.min(goal, this.#indexedEnd)))
+    while (this.#scan.position < goal && !this.#scan.isOver) {
+      const from = this.#scan.position
+      const { batches, nextOffset } = await this.#read(from, goal - from)
+      if (nextOffset <= from) return
+      await this.#scan.cover(batches, Math.min(goal, nextOffset))
+    }
+  }
+
+  async backward(): Promise<void> {
+    const { fromOffset, untilOffset = 0 } = this.#request
+    const goal = Math.min(fromOffset, Math.max(untilOffset, this.#partition.logStart))
+    try {
+      await this.#stepBack(Math.min(fromOffset, Math.max(goal, this.#indexedEnd)))
+      await this.#useIndex(goal)
+      await this.#stepBack(goal)
+    } catch (error) {
+      // The records that were trimmed meanwhile are no longer part of the log.
+      if (!hasCode(error, 'offset-trimmed')) throw error
+    }
+  }
+
+  get #indexedEnd(): number {
+    return this.#index?.coveredEnd(this.#partition) ?? 0
+  }
+
+  /** A log is read forwards, so this reads a window that ends at the scan's position, and then the one before it. */
+  async #stepBack(goal: number): Promise<void> {
+    const scan = this.#scan
+    for (let width = FIRST_WIDTH; scan.position > goal && !scan.isOver;) {
+      const low = Math.max(goal, scan.position - width)
+      const batches: CommittedBatch[] = []
+      let [reached, bytes] = [low, 0]
+      while (reached < scan.position && bytes < 4 * SCAN_STEP.bytesMax) {
+        const read = await this.#read(reached, scan.position - reached)
+        if (read.nextOffset <= reached) return
+        reached = read.nextOffset
+        batches.push(...read.batches)
+        for (const { byteLength } of read.batches) bytes += byteLength
+      }
+      if (reached < scan.position) {
+        // These bytes do not count, because a scan must not end before it has moved. Each retry halves the window.
+        width = Math.max(1, Math.floor(Math.min((scan.position - low) / 2, reached - low)))
+        continue
+      }
+      await scan.cover(batches, Math.max(goal, Math.min(low, batches[0]?.baseOffset ?? low)))
+      if (bytes < SCAN_STEP.bytesMax) width *= 2
+    }
+  }
+
+  /** Moves to `goal`, unless the scan is over or the index fails to cover the way. */
+  async #useIndex(goal: number): Promise<void> {
+    const scan = this.#scan
+    const { isBackward } = scan
+    while (this.#index !== undefined && scan.position !== goal && !scan.isOver) {
+      const [low, high] = isBackward ? [goal, scan.position] : [scan.position, goal]
+      const countMax = Math.max(CANDIDATES.min, Math.min(CANDIDATES.max, scan.recordsLeft))
+      const query = { keys: selectedKeys(this.#request.selection!), low, high, isBackward, countMax }
+      const offsets = await this.#index.find(this.#partition, query)
+      if (offsets === undefined) return
+      if ((await this.#lookAtEach(offsets, true)) && offsets.length < countMax) scan.position = goal
+    }
+  }
+
+  /** Returns false if the scan was over before the last offset. */
+  async #lookAtEach(offsets: readonly number[], chargesBatches: boolean): Promise<boolean> {
+    const scan = this.#scan
+    for (const offset of offsets) {
+      if (scan.isOver) return false
+      let loadedBytes = 0
+      if (this.#batch === undefined || offset < this.#batch.baseOffset || offset >= this.#batch.endOffset) {
+        const { batches, nextOffset } = await this.#read(offset, 1)
+        if (nextOffset <= offset) return false
+        this.#batch = batches[0]
+        loadedBytes = this.#batch?.byteLength ?? 0
+      }
+      await scan.coverCandidate(this.#batch === undefined ? [] : [this.#batch], offset)
+      if (scan.position !== (scan.isBackward ? offset : offset + 1)) return false
+      if (chargesBatches) scan.charge(loadedBytes)
+    }
+    return true
+  }
+
+  #read(fromOffset: number, offsetCount: number): Promise<ReadResult> {
+    const { signal, holder } = this.#request
+    const recordsMax = Math.min(SCAN_STEP.recordsMax, offsetCount)
+    const bytesMax = offsetCount === 1 ? 1 : SCAN_STEP.bytesMax
+    return this.#partition.read({ fromOffset, recordsMax, bytesMax, waitMs: 0, signal, holder })
+  }
+}

@@ -1,0 +1,208 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { Freshness, ReadRequest, ReadResult } from '../port/log.ts'
+import { matcherOf, SCAN_LIMITS, type Selection } from '../port/selection.ts'
+import { KEY_LINGER_MS, KeyWatch, type KeyReader, type WatchCommons } from './key-watch.ts'
+import { Scan, type ScanRequest, type ScanTools } from './scan.ts'
+import { SCAN_STEP } from './scanner.ts'
+
+interface Parts extends ScanTools {
+  /** A plain read, or a scan at a replica. */
+  readonly read: (request: ReadRequest & ScanRequest) => Promise<ReadResult>
+  readonly timers: Timers
+  readonly seed: number
+}
+
+export type SelectedRequest = ReadRequest & { readonly selection: Selection }
+
+/**
+ * Makes selected reads wait. Old records are scanned at a replica, so that only matches travel. New ones reach this broker once, by
+ * a plain read, however many readers with different selections wait for them.
+ */
+export class SelectedReads {
+  readonly parts: Parts
+  readonly #commons: WatchCommons
+  readonly #watches = new Map<GroupId, KeyWatch>()
+  #stopError: SynodError | undefined
+
+  constructor(parts: Parts) {
+    this.parts = parts
+    this.#commons = { timers: parts.timers, seed: parts.seed, idleKeyCount: 0 }
+  }
+
+  read(request: SelectedRequest): Promise<ReadResult> {
+    const isLive = request.isFollowing === true || request.waitMs > 0
+    if (!isLive || request.isBackward === true) return this.parts.read({ ...request, waitMs: 0 })
+    return new SelectedRead(this, request).run()
+  }
+
+  /** The watch of the request's partition. With `start`, a read that has reached the end of the log, it begins one if needed. */
+  watchOf({ topic, partition }: ReadRequest, start?: ReadResult): KeyWatch | undefined {
+    const { group } = topic.partitions[partition]!
+    const running = this.#watches.get(group)
+    if (running?.isEnded === false) return running
+    if (start === undefined) return undefined
+    if (this.#stopError !== undefined) throw this.#stopError
+    const watch = new KeyWatch(this.#commons, start, async (fromOffset, signal) => {
+      const wait = { waitMs: KEY_LINGER_MS, signal, isFollowing: true }
+      const read = await this.parts.read({ topic, partition, fromOffset, ...SCAN_STEP, ...wait })
+      // Records in memory come without a turn of the event loop.
+      if (read.nextOffset < read.highWatermark) await this.parts.pace?.(SCAN_STEP.bytesMax / 2, 'key watches')
+      return read
+    })
+    this.#watches.set(group, watch)
+    void watch.ended.then(() => this.#watches.get(group) === watch && this.#watches.delete(group))
+    return watch
+  }
+
+  stop(): void {
+    this.#stopError ??= new SynodError('draining', 'The broker is shutting down.')
+    for (const watch of this.#watches.values()) watch.stop(this.#stopError)
+  }
+}
+
+/** One read. It takes steps until it has a match, its time is up, or it has scanned enough. */
+class SelectedRead {
+  readonly #owner: SelectedReads
+  readonly #request: SelectedRequest
+  readonly #endMs: number
+  readonly #scanBytesMax: number
+  readonly #isByKeys: boolean
+  readonly #scanned = { records: 0, bytes: 0 }
+  #position: number
+  /** A shared wait that times out does not know it. */
+  #logStart = 0
+  /** The result of the latest step. */
+  #latest: ReadResult | undefined
+  #entered: { readonly watch: KeyWatch; readonly reader: KeyReader } | undefined
+
+  constructor(owner: SelectedReads, request: SelectedRequest) {
+    this.#owner = owner
+    this.#request = request
+    this.#endMs = owner.parts.nowMs() + request.waitMs
+    this.#scanBytesMax = Math.min(request.scanBytesMax ?? Infinity, SCAN_LIMITS.bytes)
+    this.#isByKeys = matcherOf(request.selection).isByKeys
+    this.#position = request.fromOffset
+  }
+
+  async run(): Promise<ReadResult> {
+    const { untilOffset = Infinity, isFollowing, fromOffset } = this.#request
+    try {
+      do {
+        const read = await (this.#isByKeys ? this.#stepByKeys() : this.#stepByScanning())
+        this.#position = Math.max(this.#position, Math.min(read.nextOffset, untilOffset))
+        this.#scanned.records += read.scanned?.records ?? 0
+        this.#scanned.bytes += read.scanned?.bytes ?? 0
+        this.#logStart = Math.max(this.#logStart, read.logStart)
+        this.#latest = read
+      } while (this.#goesOn(this.#latest) && this.#position < untilOffset)
+    } catch (error) {
+      // A reader that keeps reading meets the error again, and must not lose what was ruled out.
+      if (isFollowing !== true || this.#latest === undefined || this.#position === fromOffset) throw error
+    } finally {
+      this.#entered?.watch.leave(this.#entered.reader, this.#request.selection)
+    }
+    const [nextOffset, logStart] = [this.#position, this.#logStart]
+    const highWatermark = Math.max(nextOffset, this.#latest.highWatermark)
+    return { ...this.#latest, nextOffset, logStart, highWatermark, scanned: this.#scanned }
+  }
+
+  #goesOn({ batches, scanned, nextOffset, highWatermark }: ReadResult): boolean {
+    if (batches.length > 0 || this.#leftMs <= 0 || this.#scanned.bytes >= this.#scanBytesMax) return false
+    // Such a scan has run out of time.
+    return nextOffset >= highWatermark || (scanned?.bytes ?? 0) < SCAN_LIMITS.bytesInAnyTime
+  }
+
+  get #leftMs(): number {
+    return this.#request.signal?.aborted === true ? 0 : this.#endMs - this.#owner.parts.nowMs()
+  }
+
+  async #stepByScanning(): Promise<ReadResult> {
+    if (this.#latest === undefined || this.#position < this.#latest.highWatermark)
+      return this.#scanAtReplica()
+    const { topic, partition, signal, holder } = this.#request
+    const wait = { waitMs: Math.max(1, this.#leftMs), signal, holder, isFollowing: true }
+    const read = await this.#owner.parts.read({
+      topic,
+      partition,
+      fromOffset: this.#position,
+      ...SCAN_STEP,
+      ...wait,
+    })
+    const scan = new Scan(this.#rest(), this.#owner.parts)
+    await scan.cover(read.batches, this.#within(read.nextOffset))
+    return { ...read, ...scan.result() }
+  }
+
+  async #stepByKeys(): Promise<ReadResult> {
+    const { isFollowing, freshness } = this.#request
+    // The reader enters before it scans, so that the watch covers what arrives meanwhile.
+    this.#enter()
+    // The watch may lag, which only a reader that keeps reading can accept.
+    const needsFresh = this.#latest === undefined && (isFollowing !== true || freshness !== undefined)
+    if (this.#entered === undefined || needsFresh) {
+      const read = await this.#scanAtReplica()
+      if (read.nextOffset >= read.highWatermark) this.#enter(read)
+      return read
+    }
+    const { watch, reader } = this.#entered
+    const knownFrom = watch.knownFrom(reader)
+    if (this.#position < knownFrom) return this.#scanUpTo(knownFrom)
+    const candidates = watch.offsetsFrom(reader, this.#position)
+    if (candidates.length > 0) return this.#scanUpTo(watch.state.nextOffset, candidates)
+    this.#latest = watch.state
+    this.#position = Math.max(this.#position, this.#within(watch.state.nextOffset))
+    return this.#leftMs > 0 ? this.#waitForKeys(watch, reader) : watch.state
+  }
+
+  async #waitForKeys(watch: KeyWatch, reader: KeyReader): Promise<ReadResult> {
+    const { read, offsets } = await watch
+      .next(reader, this.#position, this.#leftMs, this.#request.signal)
+      .catch((error: unknown) => {
+        if (
+          watch.offsetsFrom(reader, this.#position).length === 0 &&
+          watch.knownFrom(reader) <= this.#position
+        )
+          this.#position = Math.max(this.#position, this.#within(watch.state.nextOffset))
+        throw error
+      })
+    if (offsets.length === 0) return { ...read, batches: [] }
+    const scan = new Scan(this.#rest(), this.#owner.parts)
+    const goal = this.#within(read.nextOffset)
+    let at = 0
+    for (const offset of offsets) {
+      if (offset >= goal) break
+      while (read.batches[at]!.endOffset <= offset) at++
+      await scan.coverCandidate([read.batches[at]!], offset)
+      if (scan.position <= offset) return { ...read, ...scan.result() }
+    }
+    return { ...read, ...scan.result(), nextOffset: goal }
+  }
+
+  #enter(start?: ReadResult): void {
+    if (this.#entered !== undefined) return
+    const watch = this.#owner.watchOf(this.#request, start)
+    this.#entered = watch && { watch, reader: watch.enter(this.#request.selection) }
+  }
+
+  /** The watch may be ahead of the nearest replica, so this asks for one that has all records up to `end`. */
+  #scanUpTo(end: number, candidates?: readonly number[]): Promise<ReadResult> {
+    const freshness: Freshness = { consistency: 'local', afterOffset: end - 1 }
+    return this.#scanAtReplica({ freshness, candidates, untilOffset: this.#within(end) })
+  }
+
+  /** It has no signal, because a scan is short, and the reader must learn how far it came. */
+  #scanAtReplica(more?: Partial<ReadRequest & ScanRequest>): Promise<ReadResult> {
+    return this.#owner.parts.read({ ...this.#rest(), waitMs: 0, signal: undefined, ...more })
+  }
+
+  #rest(): SelectedRequest {
+    const scanBytesMax = this.#scanBytesMax - this.#scanned.bytes
+    return { ...this.#request, fromOffset: this.#position, scanBytesMax }
+  }
+
+  #within(offset: number): number {
+    return Math.min(offset, this.#request.untilOffset ?? Infinity)
+  }
+}
