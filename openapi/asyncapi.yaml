@@ -820,6 +820,12 @@ components:
           format: date-time
           description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
+        expectedKeyOffset:
+          type: integer
+          minimum: -1
+          maximum: 9007199254740991
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          format: int64
         form:
           type: string
           enum:
@@ -1045,6 +1051,11 @@ components:
         - operation-ended
         - upgrade-unfinished
         - offset-mismatch
+        - key-changed
+        - key-not-found
+        - key-index-required
+        - key-misplaced
+        - key-index-behind
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
@@ -1859,6 +1870,12 @@ components:
           format: date-time
           description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
+        expectedKeyOffset:
+          type: integer
+          minimum: -1
+          maximum: 9007199254740991
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          format: int64
       additionalProperties: false
       description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     RecordsFrame:

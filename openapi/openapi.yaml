@@ -43,13 +43,13 @@ components:
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `group-not-found`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
         - 410: `offset-trimmed`, `topic-deleted`
-        - 412: `offset-mismatch`, `etag-mismatch`
+        - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
@@ -58,7 +58,7 @@ components:
         - 429: `rate-limited`
         - 431: `headers-too-large`
         - 500: `internal`
-        - 503: `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -192,6 +192,11 @@ components:
         - operation-ended
         - upgrade-unfinished
         - offset-mismatch
+        - key-changed
+        - key-not-found
+        - key-index-required
+        - key-misplaced
+        - key-index-behind
         - etag-mismatch
         - offset-out-of-range
         - record-too-large
@@ -496,6 +501,12 @@ components:
           format: date-time
           description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
+        expectedKeyOffset:
+          type: integer
+          minimum: -1
+          maximum: 9007199254740991
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          format: int64
       additionalProperties: false
       description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     SeekFrame:
@@ -1747,6 +1758,12 @@ components:
           format: date-time
           description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
+        expectedKeyOffset:
+          type: integer
+          minimum: -1
+          maximum: 9007199254740991
+          description: Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+          format: int64
         form:
           type: string
           enum:
@@ -2659,6 +2676,9 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        keyIndex:
+          type: boolean
+          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -2674,6 +2694,7 @@ components:
         - dedupWindowMs
         - dedupWindowCount
         - partitioner
+        - keyIndex
         - closed
     TopicStats:
       type: object
@@ -2920,6 +2941,9 @@ components:
             - crc32
             - murmur2
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+        keyIndex:
+          type: boolean
+          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -3081,6 +3105,22 @@ components:
       required:
         - records
         - upToDate
+        - cursor
+    TablePage:
+      type: object
+      properties:
+        records:
+          type: array
+          items:
+            $ref: "#/components/schemas/Record"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+        cursor:
+          type: string
+          description: After the last page, follow the changes with `from=cursor:…`.
+      required:
+        - records
         - cursor
     Offsets:
       type: object
@@ -6313,6 +6353,28 @@ components:
       description: "`true` returns 307 if one other broker leads all partitions of the request."
       name: redirect
       in: query
+    consistency-query:
+      schema:
+        type: string
+        enum:
+          - local
+          - leader
+          - linearizable
+        default: local
+        description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+      required: false
+      description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+      name: consistency
+      in: query
+    read-after-header:
+      schema:
+        type: string
+        description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+        example: 0@17
+      required: false
+      description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+      name: read-after
+      in: header
     partition-path:
       schema:
         type: integer
@@ -6346,28 +6408,6 @@ components:
       description: The `nextPageToken` of the previous page.
       name: pageToken
       in: query
-    consistency-query:
-      schema:
-        type: string
-        enum:
-          - local
-          - leader
-          - linearizable
-        default: local
-        description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-      required: false
-      description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-      name: consistency
-      in: query
-    read-after-header:
-      schema:
-        type: string
-        description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-        example: 0@17
-      required: false
-      description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-      name: read-after
-      in: header
     broker-path:
       schema:
         type: string
@@ -6378,74 +6418,6 @@ components:
       description: The id of a broker.
       name: broker
       in: path
-    from-query:
-      schema:
-        type: string
-        maxLength: 8200
-        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-        example: earliest
-      required: false
-      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-      name: from
-      in: query
-    key-query:
-      schema:
-        type: array
-        items:
-          type: string
-        maxItems: 100
-        description: Only records with this key. Repeat it for several keys.
-      required: false
-      description: Only records with this key. Repeat it for several keys.
-      name: key
-      in: query
-    keyBase64-query:
-      schema:
-        type: array
-        items:
-          type: string
-        maxItems: 100
-        description: Like `key`, for a key that is not UTF-8.
-      required: false
-      description: Like `key`, for a key that is not UTF-8.
-      name: keyBase64
-      in: query
-    keyPrefix-query:
-      schema:
-        type: array
-        items:
-          type: string
-        maxItems: 100
-        description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
-      required: false
-      description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
-      name: keyPrefix
-      in: query
-    filter-query:
-      schema:
-        type: string
-        description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
-      required: false
-      description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
-      name: filter
-      in: query
-    ticket-query:
-      schema:
-        type: string
-        description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-      required: false
-      description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-      name: ticket
-      in: query
-    prefix-query:
-      schema:
-        type: string
-        maxLength: 249
-        description: List only names with this prefix.
-      required: false
-      description: List only names with this prefix.
-      name: prefix
-      in: query
     acks-query:
       schema:
         type: string
@@ -6506,6 +6478,123 @@ components:
       description: Append only if the first record gets this offset.
       name: expected-offset
       in: header
+    from-query:
+      schema:
+        type: string
+        maxLength: 8200
+        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+        example: earliest
+      required: false
+      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+      name: from
+      in: query
+    key-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Only records with this key. Repeat it for several keys.
+      required: false
+      description: Only records with this key. Repeat it for several keys.
+      name: key
+      in: query
+    keyBase64-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Like `key`, for a key that is not UTF-8.
+      required: false
+      description: Like `key`, for a key that is not UTF-8.
+      name: keyBase64
+      in: query
+    keyPrefix-query:
+      schema:
+        type: array
+        items:
+          type: string
+        maxItems: 100
+        description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+      required: false
+      description: Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+      name: keyPrefix
+      in: query
+    filter-query:
+      schema:
+        type: string
+        description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+      required: false
+      description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+      name: filter
+      in: query
+    ticket-query:
+      schema:
+        type: string
+        description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      required: false
+      description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      name: ticket
+      in: query
+    producer-gaps-header:
+      schema:
+        type: boolean
+        description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+      required: false
+      description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+      name: producer-gaps
+      in: header
+    prefix-query:
+      schema:
+        type: string
+        maxLength: 249
+        description: List only names with this prefix.
+      required: false
+      description: List only names with this prefix.
+      name: prefix
+      in: query
+    maxBytes-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 4194304
+        default: 1048576
+        description: The maximum size of the records. The first record is returned even if it is larger.
+      required: false
+      description: The maximum size of the records. The first record is returned even if it is larger.
+      name: maxBytes
+      in: query
+    if-none-match-header:
+      schema:
+        type: string
+        description: The ETag of a cached response.
+      required: false
+      description: The ETag of a cached response.
+      name: if-none-match
+      in: header
+    key-path:
+      schema:
+        type: string
+        description: "The key, percent-encoded: `a/b` is `a%2Fb`."
+        example: ada
+      required: true
+      description: "The key, percent-encoded: `a/b` is `a%2Fb`."
+      name: key
+      in: path
+    keyEncoding-query:
+      schema:
+        type: string
+        enum:
+          - text
+          - base64url
+        default: text
+        description: With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+      required: false
+      description: With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+      name: keyEncoding
+      in: query
     partition-query:
       schema:
         type: integer
@@ -6525,16 +6614,6 @@ components:
       description: Apply the request only if the group still has this ETag.
       name: if-match
       in: header
-    key-path:
-      schema:
-        type: string
-        pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-        description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-        example: KijqdREQEUr1
-      required: true
-      description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-      name: key
-      in: path
     issuer-path:
       schema:
         type: string
@@ -6557,13 +6636,22 @@ components:
       description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
       name: linearizable
       in: query
-    producer-gaps-header:
+    record-headers-base64-header:
       schema:
-        type: boolean
-        description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+        type: string
+        description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
       required: false
-      description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-      name: producer-gaps
+      description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+      name: record-headers-base64
+      in: header
+    record-timestamp-header:
+      schema:
+        type: string
+        format: date-time
+        description: The producer’s timestamp. Readers see it, but the broker does not use it.
+      required: false
+      description: The producer’s timestamp. Readers see it, but the broker does not use it.
+      name: record-timestamp
       in: header
     order-query:
       schema:
@@ -6577,18 +6665,6 @@ components:
       description: "`newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor."
       name: order
       in: query
-    maxBytes-query:
-      schema:
-        type: integer
-        format: int64
-        minimum: 1
-        maximum: 4194304
-        default: 1048576
-        description: The maximum size of the records. The first record is returned even if it is larger.
-      required: false
-      description: The maximum size of the records. The first record is returned even if it is larger.
-      name: maxBytes
-      in: query
     wait-query:
       schema:
         type: string
@@ -6599,14 +6675,6 @@ components:
       description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
       name: wait
       in: query
-    if-none-match-header:
-      schema:
-        type: string
-        description: The ETag of a cached response.
-      required: false
-      description: The ETag of a cached response.
-      name: if-none-match
-      in: header
     done-query:
       schema:
         type: string
@@ -6734,12 +6802,6 @@ components:
         description: The id of the broker’s cluster. Empty until it has joined one.
       required: true
       description: The id of the broker’s cluster. Empty until it has joined one.
-    ETag:
-      schema:
-        type: string
-        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-      required: true
-      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
     Synod-Leader:
       schema:
         type: string
@@ -6752,22 +6814,22 @@ components:
         description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
       required: false
       description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-    Cache-Control:
+    ETag:
       schema:
         type: string
-      required: false
-    Synod-Lost:
-      schema:
-        type: string
-        description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
-      required: false
-      description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+      required: true
+      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
     Idempotency-Replayed:
       schema:
         type: string
         description: "`true` if an earlier request with this key was already stored."
       required: false
       description: "`true` if an earlier request with this key was already stored."
+    Cache-Control:
+      schema:
+        type: string
+      required: false
     Record-Offset:
       schema:
         type: string
@@ -6798,6 +6860,12 @@ components:
         description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
       required: false
       description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+    Synod-Lost:
+      schema:
+        type: string
+        description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+      required: false
+      description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
     Record-Ballot:
       schema:
         type: string
@@ -7056,6 +7124,7 @@ paths:
         - sequence-gap
         - topic-closed
         - offset-mismatch
+        - key-misplaced
         - record-too-large
         - unsupported-media-type
         - idempotency-key-reused
@@ -7101,21 +7170,8 @@ paths:
         - $ref: "#/components/parameters/producer-seq-header"
         - $ref: "#/components/parameters/producer-gaps-header"
         - $ref: "#/components/parameters/expected-offset-header"
-        - schema:
-            type: string
-            description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
-          required: false
-          description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
-          name: record-headers-base64
-          in: header
-        - schema:
-            type: string
-            format: date-time
-            description: The producer’s timestamp. Readers see it, but the broker does not use it.
-          required: false
-          description: The producer’s timestamp. Readers see it, but the broker does not use it.
-          name: record-timestamp
-          in: header
+        - $ref: "#/components/parameters/record-headers-base64-header"
+        - $ref: "#/components/parameters/record-timestamp-header"
       requestBody:
         description: The value.
         required: true
@@ -7238,6 +7294,7 @@ paths:
         - sequence-gap
         - topic-closed
         - offset-mismatch
+        - key-misplaced
         - record-too-large
         - unsupported-media-type
         - idempotency-key-reused
@@ -7252,6 +7309,11 @@ paths:
         - unknown-field
         - invalid-field
         - batch-too-large
+        - key-index-required
+        - key-index-behind
+        - replica-behind
+        - replica-damaged
+        - key-changed
         - partial-append
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -7324,6 +7386,7 @@ paths:
         - sequence-gap
         - topic-closed
         - offset-mismatch
+        - key-misplaced
         - record-too-large
         - unsupported-media-type
         - idempotency-key-reused
@@ -7568,6 +7631,329 @@ paths:
               description: Present if the response never changes.
             Cache-Control:
               $ref: "#/components/headers/Cache-Control"
+        "307":
+          description: Another broker leads all partitions of the request.
+          headers:
+            Location:
+              $ref: "#/components/headers/Location"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/keys:
+    get:
+      operationId: readTable
+      tags:
+        - records
+      summary: List the latest record of each key
+      description: "All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - search-too-long
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - upgrade-unfinished
+        - key-index-required
+        - key-index-behind
+        - key-misplaced
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - schema:
+            type: string
+            maxLength: 4096
+            description: List only keys with this prefix.
+          required: false
+          description: List only keys with this prefix.
+          name: prefix
+          in: query
+        - schema:
+            type: string
+            maxLength: 8224
+            description: The `nextPageToken` of the previous page. Repeat `prefix` with it.
+          required: false
+          description: The `nextPageToken` of the previous page. Repeat `prefix` with it.
+          name: pageToken
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of records.
+          required: false
+          description: The maximum number of records.
+          name: limit
+          in: query
+        - $ref: "#/components/parameters/maxBytes-query"
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/read-after-header"
+      responses:
+        "200":
+          description: The page.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/TablePage"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/keys/{key}:
+    get:
+      operationId: getValue
+      tags:
+        - records
+      summary: Read the latest value of a key
+      description: Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - key-index-required
+        - key-index-behind
+        - key-misplaced
+        - replica-behind
+        - replica-damaged
+        - key-not-found
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/key-path"
+        - $ref: "#/components/parameters/keyEncoding-query"
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/read-after-header"
+        - $ref: "#/components/parameters/if-none-match-header"
+      responses:
+        "200":
+          description: The value.
+          headers:
+            ETag:
+              schema:
+                type: string
+                description: Identifies this value of the key, for If-Match.
+              required: false
+              description: Identifies this value of the key, for If-Match.
+            Record-Offset:
+              $ref: "#/components/headers/Record-Offset"
+            Record-Partition:
+              $ref: "#/components/headers/Record-Partition"
+            Record-Timestamp:
+              $ref: "#/components/headers/Record-Timestamp"
+            Record-Key:
+              $ref: "#/components/headers/Record-Key"
+            Record-Key-Base64:
+              $ref: "#/components/headers/Record-Key-Base64"
+            Record-Headers-Base64:
+              $ref: "#/components/headers/Record-Headers-Base64"
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
+        "304":
+          description: The key still has the value with that ETag.
+          headers:
+            ETag:
+              schema:
+                type: string
+                description: Identifies this value of the key, for If-Match.
+              required: false
+              description: Identifies this value of the key, for If-Match.
+        default:
+          $ref: "#/components/responses/Problem"
+    put:
+      operationId: putValue
+      tags:
+        - records
+      summary: "Set the value of a key: the body is the value"
+      description: Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - topic-closed
+        - offset-mismatch
+        - key-misplaced
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - key-index-required
+        - key-index-behind
+        - replica-behind
+        - replica-damaged
+        - key-changed
+        - malformed-json
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/key-path"
+        - $ref: "#/components/parameters/keyEncoding-query"
+        - $ref: "#/components/parameters/acks-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/idempotency-key-header"
+        - $ref: "#/components/parameters/producer-id-header"
+        - $ref: "#/components/parameters/producer-epoch-header"
+        - $ref: "#/components/parameters/producer-seq-header"
+        - $ref: "#/components/parameters/producer-gaps-header"
+        - $ref: "#/components/parameters/expected-offset-header"
+        - schema:
+            type: string
+            description: Write only if the key still has the value with this ETag. `*` stands for any value.
+          required: false
+          description: Write only if the key still has the value with this ETag. `*` stands for any value.
+          name: if-match
+          in: header
+        - schema:
+            type: string
+            enum:
+              - "*"
+            description: Write only if the key has no value.
+          required: false
+          description: Write only if the key has no value.
+          name: if-none-match
+          in: header
+        - $ref: "#/components/parameters/record-headers-base64-header"
+        - $ref: "#/components/parameters/record-timestamp-header"
+      requestBody:
+        description: The value.
+        required: true
+        content:
+          application/octet-stream:
+            example: hello
+            schema:
+              type: string
+              format: binary
+      responses:
+        "200":
+          description: An earlier attempt was already stored.
+          headers:
+            Synod-Leader:
+              $ref: "#/components/headers/Synod-Leader"
+            Record-Slot:
+              $ref: "#/components/headers/Record-Slot"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+            ETag:
+              schema:
+                type: string
+                description: Identifies this value of the key, for If-Match.
+              required: false
+              description: Identifies this value of the key, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Receipt"
+        "201":
+          description: Stored.
+          headers:
+            Synod-Leader:
+              $ref: "#/components/headers/Synod-Leader"
+            Record-Slot:
+              $ref: "#/components/headers/Record-Slot"
+            ETag:
+              schema:
+                type: string
+                description: Identifies this value of the key, for If-Match.
+              required: false
+              description: Identifies this value of the key, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Receipt"
+        "307":
+          description: Another broker leads all partitions of the request.
+          headers:
+            Location:
+              $ref: "#/components/headers/Location"
+        default:
+          $ref: "#/components/responses/Problem"
+    delete:
+      operationId: deleteValue
+      tags:
+        - records
+      summary: Delete the value of a key
+      description: Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - topic-closed
+        - offset-mismatch
+        - key-misplaced
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - key-index-required
+        - key-index-behind
+        - replica-behind
+        - replica-damaged
+        - key-changed
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/key-path"
+        - $ref: "#/components/parameters/keyEncoding-query"
+        - $ref: "#/components/parameters/acks-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/idempotency-key-header"
+        - $ref: "#/components/parameters/producer-id-header"
+        - $ref: "#/components/parameters/producer-epoch-header"
+        - $ref: "#/components/parameters/producer-seq-header"
+        - $ref: "#/components/parameters/producer-gaps-header"
+        - $ref: "#/components/parameters/expected-offset-header"
+        - schema:
+            type: string
+            description: Write only if the key still has the value with this ETag. `*` stands for any value.
+          required: false
+          description: Write only if the key still has the value with this ETag. `*` stands for any value.
+          name: if-match
+          in: header
+        - schema:
+            type: string
+            enum:
+              - "*"
+            description: Write only if the key has no value.
+          required: false
+          description: Write only if the key has no value.
+          name: if-none-match
+          in: header
+      responses:
+        "200":
+          description: The tombstone is stored.
+          headers:
+            Synod-Leader:
+              $ref: "#/components/headers/Synod-Leader"
+            Record-Slot:
+              $ref: "#/components/headers/Record-Slot"
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Receipt"
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -9770,7 +10156,15 @@ paths:
       x-problems:
         - not-found
       parameters:
-        - $ref: "#/components/parameters/key-path"
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
       responses:
         "200":
           description: The key.
@@ -9807,7 +10201,15 @@ paths:
         - no-quorum
         - outcome-unknown
       parameters:
-        - $ref: "#/components/parameters/key-path"
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.
@@ -9855,7 +10257,15 @@ paths:
         - no-quorum
         - outcome-unknown
       parameters:
-        - $ref: "#/components/parameters/key-path"
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.

@@ -34,7 +34,7 @@ export const ORDER = {
     'audit.ts',
     ['gate.ts', 'topics.ts'],
     ['produce', 'read'],
-    'groups',
+    ['groups', 'keys'],
   ],
   'src/api/http': [
     ['options.ts', 'problem.ts'],

@@ -219,6 +219,36 @@ export const ERRORS = {
       'Read the new records, and check whether your own earlier attempt is among them. If not, retry with ' +
       '`highWatermark` as Expected-Offset.',
   }),
+  'key-changed': permanent({
+    title: 'The key does not have the expected value',
+    cause:
+      'The condition in `If-Match`, `If-None-Match` or `expectedKeyOffset` does not hold. `keyOffset` is the offset of the ' +
+      'key’s latest value, or -1 if it has none.',
+    hint: 'Read the key again, decide again, and send its new ETag or offset as the condition.',
+  }),
+  'key-not-found': permanent({
+    title: 'The key has no value',
+    cause: 'The topic has no record with this key, or the latest one is a tombstone.',
+    hint: 'Give it a value with PUT. If another broker has just stored one, read with `consistency=linearizable`.',
+  }),
+  'key-index-required': permanent({
+    title: 'The topic has no key index',
+    cause: 'Latest values and conditions on keys need the topic setting `keyIndex`, or compaction.',
+    hint: 'Turn it on with PATCH /v1/topics/{topic} {"config":{"keyIndex":true}}.',
+  }),
+  'key-misplaced': permanent({
+    title: 'A key is outside its partition',
+    cause:
+      'A topic with a key index keeps each key in the partition that its `partitioner` chooses. The request named another ' +
+      'partition, or the key has a record in another one from before the topic had the index.',
+    hint: 'Leave `partition` out when you produce. For older records, see /docs/keys.',
+  }),
+  'key-index-behind': temporary({
+    title: 'The key index is not up to date',
+    cause:
+      'The broker is still building the index of a partition, or records arrive faster than it can index them.',
+    hint: 'Retry. `detail` says how many records the index lacks.',
+  }),
   'etag-mismatch': permanent({
     title: 'The resource has changed',
     cause: 'The ETag in `If-Match` is not the current ETag of the topic, group, key or issuer.',

@@ -111,6 +111,12 @@ export const TOPIC_SETTINGS = {
     isFixed: true,
     doc: 'The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client.',
   },
+  keyIndex: {
+    kind: 'flag',
+    level: 3,
+    default: false,
+    doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.',
+  },
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 
@@ -118,6 +124,10 @@ export type TopicConfig = ConfigOf<typeof TOPIC_SETTINGS>
 
 export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean {
   return cleanup === 'compact' || cleanup === 'compact-delete'
+}
+
+export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex'>): boolean {
+  return config.keyIndex || isCompacted(config)
 }
 
 export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)

@@ -14,7 +14,12 @@ import type { Metadata } from '../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
 import { decodeBody, encodeBody, jsonCodec } from '../../src/replication/routing/call.ts'
 import type { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
-import { MemoryIdentityFile, MemoryNotes, openMemoryStore } from './memory/log-store.ts'
+import {
+  MemoryDerivedDatabase,
+  MemoryIdentityFile,
+  MemoryNotes,
+  openMemoryStore,
+} from './memory/log-store.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { TestTransport, type MemoryNetwork } from './memory/network.ts'
@@ -26,6 +31,7 @@ import type { VirtualClock } from './virtual-clock.ts'
 export interface TestDisk {
   readonly journal: PausableKeyValue
   readonly index: PausableKeyValue
+  readonly keys: MemoryDerivedDatabase
   readonly identity: MemoryIdentityFile
   readonly notes: MemoryNotes
 }
@@ -34,6 +40,7 @@ export function emptyDisk(): TestDisk {
   return {
     journal: new PausableKeyValue(),
     index: new PausableKeyValue(),
+    keys: new MemoryDerivedDatabase(),
     identity: new MemoryIdentityFile(),
     notes: new MemoryNotes(),
   }
@@ -41,7 +48,13 @@ export function emptyDisk(): TestDisk {
 
 /** Takes a backup of the disk. */
 export function copyOf({ journal, index, identity, notes }: TestDisk): TestDisk {
-  return { journal: journal.copy(), index: index.copy(), identity, notes: notes.copy() }
+  return {
+    journal: journal.copy(),
+    index: index.copy(),
+    keys: new MemoryDerivedDatabase(),
+    identity,
+    notes: notes.copy(),
+  }
 }
 
 export interface TestBrokerOptions {

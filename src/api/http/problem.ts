@@ -22,12 +22,15 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'not-found': 404,
   'record-removed': 404,
   'group-not-found': 404,
+  'key-not-found': 404,
   'method-not-allowed': 405,
   'not-acceptable': 406,
   'request-timeout': 408,
   'topic-config-differs': 409,
   'sequence-gap': 409,
   'topic-closed': 409,
+  'key-index-required': 409,
+  'key-misplaced': 409,
   'not-a-replica': 409,
   'reassignment-in-progress': 409,
   'would-lose-quorum': 409,
@@ -42,6 +45,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'topic-deleted': 410,
   'offset-mismatch': 412,
   'etag-mismatch': 412,
+  'key-changed': 412,
   'record-too-large': 413,
   'batch-too-large': 413,
   'unsupported-media-type': 415,
@@ -56,6 +60,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   internal: 500,
   'no-leader': 503,
   'no-quorum': 503,
+  'key-index-behind': 503,
   'not-enough-in-sync': 503,
   overloaded: 503,
   'issuer-unavailable': 503,
@@ -138,6 +143,7 @@ export function problemHeaders(problem: Problem): Record<string, string> {
     headers['Retry-After'] = String(Math.ceil(problem.retryAfterMs / 1000))
   const challenge = challengeOf(problem)
   if (challenge !== undefined) headers['WWW-Authenticate'] = challenge
+  if (typeof problem['etag'] === 'string') headers['ETag'] = problem['etag']
   if (typeof problem['expectedSeq'] === 'number')
     headers['Producer-Expected-Seq'] = String(problem['expectedSeq'])
   return headers

@@ -3,6 +3,7 @@ import type { Access } from '../../services/access/port.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
 import type { Cluster } from '../../services/insight/port/cluster.ts'
 import type { Statistics } from '../../services/insight/port/statistics.ts'
+import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
@@ -14,6 +15,7 @@ import type { Topics } from '../../services/metadata/port/topics.ts'
  */
 export interface Ports {
   readonly log: Log
+  readonly latest: LatestValues
   readonly topics: Topics
   readonly cluster: Cluster
   readonly operations: OperationsPort

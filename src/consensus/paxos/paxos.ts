@@ -35,7 +35,7 @@ import {
   statusOf,
 } from './repair/repair.ts'
 import { Rules } from './rules.ts'
-import type { Checkpoint, Configuration, RecoveredState, ReplicaStatus, Role } from './state.ts'
+import type { Checkpoint, Configuration, Entry, RecoveredState, ReplicaStatus, Role } from './state.ts'
 import { onSyncChunk, onSyncRequired, onSyncReset, onCommitHint, pullTick } from './log/synchronize.ts'
 import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
 import { noteMarks, onCheckpointed, onReplayed } from './trim/trim.ts'
@@ -328,6 +328,12 @@ export class Paxos {
     return Array.from({ length: log.lastSlot - log.commit + 1 }, (_, index) =>
       log.chainAt(log.commit + index),
     )
+  }
+
+  /** The entries above the commit index, of any ballot. Undefined if one of them is damaged. */
+  get undecided(): readonly Entry[] | undefined {
+    const { log } = this.#core
+    return log.isAbstaining ? undefined : log.slice(log.commit, log.lastSlot)
   }
 
   /** Whether no undecided entry is left that `chooseTail` would commit. */

@@ -100,6 +100,10 @@ export class JournaledStore extends StoreReader implements LogStore {
     return this.#identity
   }
 
+  get keyDatabase(): StoreFiles['keys'] {
+    return this.#files.keys
+  }
+
   get durableLsn(): number {
     return this.#lastGroupLsn
   }
@@ -263,6 +267,7 @@ export class JournaledStore extends StoreReader implements LogStore {
     await this.#flusher.stop(() => this.#writer.drained())
     await this.#files.journal.close()
     await this.#files.index.close()
+    await this.#files.keys?.close()
     if (this.isRecovered && this.#failure === undefined && !this.hasLostWrites)
       await this.#recordCleanShutdown()
   }

@@ -44,6 +44,17 @@ export interface KeyValue {
   close(): Promise<void>
 }
 
+/** A database for data that a service derives from the logs. It exists only once it was opened, and losing it loses nothing. */
+export interface DerivedDatabase {
+  exists(): Promise<boolean>
+  /** Creates it if necessary, and replaces it if its files are damaged. Call it again only after `destroy`. */
+  open(): Promise<KeyValue>
+  /** Closes it and deletes its files. */
+  destroy(): Promise<void>
+  /** It cannot be opened afterwards. */
+  close(): Promise<void>
+}
+
 /** Total size of the keys and values. It is a lower bound of what the batch adds to LevelDB's write buffer. */
 export function operationBytes(operations: readonly WriteOperation[]): number {
   let bytes = 0

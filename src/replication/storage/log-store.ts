@@ -2,6 +2,7 @@ import type { Write } from '../../consensus/paxos/effects.ts'
 import type { DamagedEntry, Entry, StateRecord } from '../../consensus/paxos/state.ts'
 import type { BrokerId, GroupId, Slot, StoreId } from '../../base/ids.ts'
 import type { DiskSpace } from './folder.ts'
+import type { DerivedDatabase } from './key-value.ts'
 import type { Notes } from './notes.ts'
 
 /** Identifies the owner of a data folder. `clusterId` is empty until the broker joins a cluster. */
@@ -119,6 +120,8 @@ export interface LogStore {
   /** The journal is shorter than at the last clean shutdown. The disk lost writes, so the store must not vote. */
   readonly hasLostWrites: boolean
   readonly notes: Notes
+  /** For the key indexes of topics. The store only closes it. */
+  readonly keyDatabase: DerivedDatabase | undefined
 
   /** Durably sets the cluster id, which can never change afterwards. */
   adoptCluster(clusterId: string): Promise<void>

@@ -1,6 +1,6 @@
 import type { DiskSpace } from './folder.ts'
 import type { IdentityFile, IdentityOptions } from './identity.ts'
-import type { KeyValue } from './key-value.ts'
+import type { DerivedDatabase, KeyValue } from './key-value.ts'
 import type { DamageReport } from './log-store.ts'
 import type { Notes } from './notes.ts'
 
@@ -77,6 +77,8 @@ export interface StoreOptions extends IdentityOptions {
 export interface StoreFiles {
   readonly journal: KeyValue
   readonly index: KeyValue
+  /** Only topics with a key index need it. */
+  readonly keys?: DerivedDatabase
   readonly identity: IdentityFile
   readonly notes: Notes
   /** Replaces the index with an empty database. Default: delete all rows. */

@@ -1,6 +1,6 @@
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
+import type { AppendRequest, Freshness, Log, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
 import type { Topic } from '../../base/topic.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { PartitionLog } from './partition-log.ts'
@@ -30,8 +30,8 @@ export class OwnWritesLog {
     this.#log = log
   }
 
-  append(call: AppendRequest): ReturnType<InnerLog['append']> {
-    return this.#log.append(call).then((receipt) => {
+  append(call: AppendRequest, log: Pick<Log, 'append'> = this.#log): ReturnType<InnerLog['append']> {
+    return log.append(call).then((receipt) => {
       if (receipt.baseOffset !== undefined)
         this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
       return receipt
@@ -76,6 +76,12 @@ export class OwnWritesLog {
     const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
     const offset = await this.#log.resolve(topic, partition, position, wanted, holder)
     return position.kind === 'offset' ? offset : Math.max(start, offset)
+  }
+
+  /** Tightens the freshness of a read that depends on the end of the log. */
+  freshnessOf(topic: Topic, partition: number, asked: Freshness | undefined): Freshness | undefined {
+    const { end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
+    return end === 0 ? asked : including(end, asked)
   }
 
   async #readIncluding(end: number, call: ReadRequest): Promise<ReadResult> {

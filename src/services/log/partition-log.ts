@@ -31,7 +31,7 @@ import type { Scanner } from './scan/scanner.ts'
 import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
-const READ_TIMEOUT_MS = 5_000
+export const READ_TIMEOUT_MS = 5_000
 /** What `batchAt` loads on a miss. */
 const PAGE: ReadLimits = { recordsMax: 1_000, bytesMax: 256 * 1024 }
 
@@ -71,15 +71,11 @@ export class PartitionLog implements Log {
     this.#produceTimeoutMs = produceTimeoutMs
   }
 
-  async append({
-    topic,
-    partition,
-    records,
-    idempotency,
-    expectedOffset,
-    acks,
-    holder,
-  }: AppendRequest): Promise<AppendReceipt> {
+  /** `callOf` replaces the call that takes the encoded batch to the leader. */
+  async append(
+    { topic, partition, records, idempotency, expectedOffset, acks, holder }: AppendRequest,
+    callOf?: (batch: Buffer, timeoutMs: number) => readonly [Call<unknown, AppendReceipt>, unknown],
+  ): Promise<AppendReceipt> {
     if (topic.config.closed) {
       throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
         hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
@@ -87,11 +83,19 @@ export class PartitionLog implements Log {
     }
     const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
     const timeoutMs = this.#produceTimeoutMs
-    const request = { batch, acks, timeoutMs, isIdempotent: idempotency !== undefined, isShared: false }
-    // This repeats `#atLeader` to save every append an async call.
+    const other = callOf?.(batch, timeoutMs)
+    const call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append
+    const request = other?.[1] ?? {
+      batch,
+      acks,
+      timeoutMs,
+      isIdempotent: idempotency !== undefined,
+      isShared: false,
+    }
+    // This repeats `atLeader` to save every append an async call.
     const placement = this.#existingPlacement(topic, partition)
     try {
-      const receipt = await this.#router.atLeader(placement, this.#calls.append, request, timeoutMs, {
+      const receipt = await this.#router.atLeader(placement, call, request, timeoutMs, {
         holder,
       })
       if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
@@ -169,7 +173,7 @@ export class PartitionLog implements Log {
         needsEnd: dependsOnEnd(position),
         here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
         atLeader: () =>
-          this.#atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
+          this.atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
             holder,
           }),
       })
@@ -186,7 +190,7 @@ export class PartitionLog implements Log {
 
   /** Removes the records below `beforeOffset`, and resolves with the new start of the log. */
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
-    return this.#atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
+    return this.atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
   }
 
   /**
@@ -226,7 +230,7 @@ export class PartitionLog implements Log {
       isAnyReplica: false,
       ...scanFieldsOf(request),
     }
-    return this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
+    return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
   }
 
   #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
@@ -253,7 +257,8 @@ export class PartitionLog implements Log {
     }
   }
 
-  async #atLeader<Request, Reply>(
+  /** Errors: 'topic-deleted', and those of `Router.atLeader`. */
+  async atLeader<Request, Reply>(
     topic: Topic,
     partition: number,
     call: Call<Request, Reply>,

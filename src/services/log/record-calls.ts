@@ -151,7 +151,7 @@ export function neededEnd(fromOffset: number, freshness: Freshness | undefined):
  * Resolves when the local replica may serve the read (docs/protocol-leaders.md#reads). A deposed leader knows only an old end of the log,
  * so a quorum must confirm the leader before it reports 'offset-out-of-range'.
  */
-async function freshEnough(
+export async function freshEnough(
   registry: Registry,
   group: GroupId,
   fromOffset: number,
@@ -189,13 +189,13 @@ async function offsetOf(partition: Partition, position: StartPosition): Promise<
 }
 
 /** Maps disk errors to 'replica-damaged', so that callers see no storage details. */
-function mapDamage<Result>(read: Promise<Result>, what: string): Promise<Result> {
+export function mapDamage<Result>(read: Promise<Result>, what: string): Promise<Result> {
   return read.catch((error: unknown) => {
     throw isDamagedHere(error) ? replicaDamaged(what, error) : error
   })
 }
 
-function diskFull(): SynodError {
+export function diskFull(): SynodError {
   return new SynodError(
     'disk-full',
     "The leader's disk is nearly full and no other replica can lead; nothing was stored.",

@@ -3,6 +3,9 @@ import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import { Indexer } from './keys/indexer.ts'
+import { KeyLog } from './keys/key-log.ts'
+import type { LatestValues } from './port/keys.ts'
 import { OwnWritesLog } from './own-writes.ts'
 import { PartitionLog } from './partition-log.ts'
 import { recordsKind } from './replica/partition.ts'
@@ -30,7 +33,8 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   const pace = paceReads && ((byteCount: number) => paceReads(byteCount, 'disk'))
   const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
   const scanner = new Scanner(tools)
-  const records = recordsKind({ batches, time })
+  const indexer = new Indexer(node, batches.loads, fullDisk)
+  const records = recordsKind({ batches, time, configureKeys: indexer.configure.bind(indexer) })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })
 
@@ -45,6 +49,24 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
     })
     const read = (request: ReadRequest) =>
       request.selection === undefined ? ownWrites.read(request) : selected.read(request as SelectedRequest)
+    const keys = new KeyLog(node, log, fullDisk)
+    const latest: LatestValues = {
+      async get(request) {
+        const { topic, partition } = request
+        const batch = await keys.get({
+          ...request,
+          freshness: ownWrites.freshnessOf(topic, partition, request.freshness),
+        })
+        if (batch !== undefined) traffic.read(topic.name, 1, batch.byteLength)
+        return batch
+      },
+      async scan(request) {
+        const part = await keys.scan(request)
+        if (part.batch !== undefined)
+          traffic.read(request.topic.name, part.batch.recordCount, part.batch.byteLength)
+        return part
+      },
+    }
     const port: Log = {
       // An async function would cost every append another promise and three microtasks.
       append(request) {
@@ -54,7 +76,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
         } catch (error) {
           return Promise.reject(error as Error)
         }
-        return ownWrites.append(request)
+        return ownWrites.append(request, request.conditions === undefined ? log : keys)
       },
       read: async (request) => counted(traffic, request, await read(request)),
       resolve: ownWrites.resolve.bind(ownWrites),
@@ -65,9 +87,13 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
       return ownWrites.trim(topic, partition, beforeOffset)
     }
     return {
-      ports: { log: port },
+      ports: { log: port, latest },
+      ready: () => void indexer.removeOrphans(),
       provides: { log, trim },
-      stop: () => selected.stop(),
+      stop() {
+        selected.stop()
+        indexer.stop()
+      },
       pools: () => [batches.loads.places, scanner.queue.places],
     } satisfies RunningService
   }

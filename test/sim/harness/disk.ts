@@ -1,4 +1,5 @@
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
+import type { DerivedDatabase } from '../../../src/replication/storage/key-value.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/replication/storage/keys.ts'
 import type { DamageReport } from '../../../src/replication/storage/log-store.ts'
 import { MemoryKeyValue } from '../../support/memory/key-value.ts'
@@ -50,6 +51,9 @@ export class Disk {
   private readonly journal: DurableData = { contents: new MemoryKeyValue() }
   private readonly index: DurableData = { contents: new MemoryKeyValue() }
   private databases: { readonly journal: FaultyDatabase; readonly index: FaultyDatabase } | undefined
+  /** No other fault touches it, so a key index may meet a journal that was wiped or restored. */
+  private keys: DurableData | undefined
+  private openKeys: FaultyDatabase | undefined
   private stalledUntilMs = 0
   private copied:
     | { readonly journal: MemoryKeyValue; readonly index: MemoryKeyValue; readonly notes: MemoryNotes }
@@ -83,7 +87,7 @@ export class Disk {
     })
     this.databases = { journal, index }
     return JournaledStore.open(
-      { journal, index, identity: this.identity, notes: this.notes },
+      { journal, index, keys: this.keysOf(user), identity: this.identity, notes: this.notes },
       {
         brokerId: self.broker,
         randomStoreId: () => this.storeId,
@@ -96,6 +100,19 @@ export class Disk {
         tuning: swarm.storeTuning,
       },
     )
+  }
+
+  private keysOf(user: DiskUser): DerivedDatabase {
+    return {
+      exists: async () => this.keys !== undefined,
+      open: async () => {
+        const options = { settleBytes: this.context.swarm.storeTuning.indexSettleBytes, isLying: false }
+        this.keys ??= { contents: new MemoryKeyValue() }
+        return (this.openKeys = new FaultyDatabase(this.keys, this.timing(user), options))
+      },
+      destroy: async () => void (this.keys = this.openKeys = undefined),
+      close: async () => {},
+    }
   }
 
   /** Delays the completion of new writes until `durationMs` has passed. */
@@ -160,6 +177,8 @@ export class Disk {
       loss === 'end' ? random.integer(index.unsafeCount + 1) : loss === 'unsynced' ? 0 : Infinity
     index.crash((batch) => batch < keptOfIndex && (loss !== 'holes' || random.chance(0.6)))
     if (loss === 'everything') this.index.contents = new MemoryKeyValue()
+    this.openKeys?.crash(() => loss === 'nothing' || (loss !== 'unsynced' && random.chance(0.6)))
+    this.openKeys = undefined
   }
 
   /** Erases the disk. It gets a new store id, unless a mutant keeps the old one. */

@@ -1,5 +1,6 @@
 import type { IdentityFile } from '../../../src/replication/storage/identity.ts'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
+import type { DerivedDatabase } from '../../../src/replication/storage/key-value.ts'
 import { MemoryKeyValue } from './key-value.ts'
 import type { StoreIdentity } from '../../../src/replication/storage/log-store.ts'
 import type { NoteName, Notes } from '../../../src/replication/storage/notes.ts'
@@ -38,6 +39,25 @@ export class MemoryNotes implements Notes {
     for (const [name, text] of this.#contents) copy.#contents.set(name, text)
     return copy
   }
+}
+
+/** Its rows outlive `close`, so the same object serves the next start. */
+export class MemoryDerivedDatabase implements DerivedDatabase {
+  rows: MemoryKeyValue | undefined
+
+  async exists(): Promise<boolean> {
+    return this.rows !== undefined
+  }
+
+  async open(): Promise<MemoryKeyValue> {
+    return (this.rows ??= new MemoryKeyValue())
+  }
+
+  async destroy(): Promise<void> {
+    this.rows = undefined
+  }
+
+  async close(): Promise<void> {}
 }
 
 /** The persistent state of an in-memory store. Open it again to simulate a restart. */

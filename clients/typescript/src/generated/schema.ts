@@ -160,6 +160,54 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the latest record of each key
+         * @description All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`.
+         */
+        get: operations["readTable"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/keys/{key}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read the latest value of a key
+         * @description Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         */
+        get: operations["getValue"];
+        /**
+         * Set the value of a key: the body is the value
+         * @description Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        put: operations["putValue"];
+        post?: never;
+        /**
+         * Delete the value of a key
+         * @description Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        delete: operations["deleteValue"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/stream": {
         parameters: {
             query?: never;
@@ -1385,7 +1433,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -1554,6 +1602,11 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp?: string;
+            /**
+             * Format: int64
+             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+             */
+            expectedKeyOffset?: number;
         };
         /** @description Moves a subscription to another position. It starts a new epoch and keeps its remaining credit. */
         SeekFrame: {
@@ -2285,6 +2338,11 @@ export interface components {
              */
             timestamp?: string;
             /**
+             * Format: int64
+             * @description Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+             */
+            expectedKeyOffset?: number;
+            /**
              * @description The kind of the value. Default: bytes.
              * @enum {string}
              */
@@ -2893,6 +2951,8 @@ export interface components {
              * @enum {string}
              */
             partitioner: "crc32" | "murmur2";
+            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
+            keyIndex: boolean;
             /** @description A closed topic takes no more records. */
             closed: boolean;
         };
@@ -3067,6 +3127,8 @@ export interface components {
              * @enum {string}
              */
             partitioner?: "crc32" | "murmur2";
+            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
+            keyIndex?: boolean;
             /** @description A closed topic takes no more records. */
             closed?: boolean;
         };
@@ -3169,6 +3231,13 @@ export interface components {
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
+            cursor: string;
+        };
+        TablePage: {
+            records: components["schemas"]["Record"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+            /** @description After the last page, follow the changes with `from=cursor:…`. */
             cursor: string;
         };
         Offsets: {
@@ -5138,13 +5207,13 @@ export interface components {
          *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
          *     - 401: `unauthenticated`, `token-expired`
          *     - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `group-not-found`
+         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
          *     - 410: `offset-trimmed`, `topic-deleted`
-         *     - 412: `offset-mismatch`, `etag-mismatch`
+         *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
          *     - 413: `record-too-large`, `batch-too-large`
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
@@ -5153,7 +5222,7 @@ export interface components {
          *     - 429: `rate-limited`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
-         *     - 503: `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
          *     - 504: `outcome-unknown`, `replica-behind`
          *     - 507: `topic-full`, `disk-full`
          */
@@ -5173,32 +5242,18 @@ export interface components {
         "group-path": string;
         /** @description `true` returns 307 if one other broker leads all partitions of the request. */
         "redirect-query": "true" | "false";
+        /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+        "consistency-query": "local" | "leader" | "linearizable";
+        /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
+        "read-after-header": string;
         /** @description The partition number, starting at 0. */
         "partition-path": number;
         /** @description The maximum number of items. */
         "limit-query": number;
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
-        /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-        "consistency-query": "local" | "leader" | "linearizable";
-        /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-        "read-after-header": string;
         /** @description The id of a broker. */
         "broker-path": string;
-        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-        "from-query": string;
-        /** @description Only records with this key. Repeat it for several keys. */
-        "key-query": string[];
-        /** @description Like `key`, for a key that is not UTF-8. */
-        "keyBase64-query": string[];
-        /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
-        "keyPrefix-query": string[];
-        /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
-        "filter-query": string;
-        /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-        "ticket-query": string;
-        /** @description List only names with this prefix. */
-        "prefix-query": string;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
         /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
@@ -5211,26 +5266,46 @@ export interface components {
         "producer-seq-header": number;
         /** @description Append only if the first record gets this offset. */
         "expected-offset-header": number;
+        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+        "from-query": string;
+        /** @description Only records with this key. Repeat it for several keys. */
+        "key-query": string[];
+        /** @description Like `key`, for a key that is not UTF-8. */
+        "keyBase64-query": string[];
+        /** @description Only records whose key begins with this text. It may be repeated, and adds to the records of `key`. */
+        "keyPrefix-query": string[];
+        /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
+        "filter-query": string;
+        /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+        "ticket-query": string;
+        /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+        "producer-gaps-header": boolean;
+        /** @description List only names with this prefix. */
+        "prefix-query": string;
+        /** @description The maximum size of the records. The first record is returned even if it is larger. */
+        "maxBytes-query": number;
+        /** @description The ETag of a cached response. */
+        "if-none-match-header": string;
+        /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
+        "key-path": string;
+        /** @description With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`. */
+        "keyEncoding-query": "text" | "base64url";
         /** @description Read only this partition. */
         "partition-query": number;
         /** @description Apply the request only if the group still has this ETag. */
         "if-match-header": string;
-        /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-        "key-path": string;
         /** @description Your name for the issuer. */
         "issuer-path": string;
         /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
         "linearizable-query": "true" | "false";
-        /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
-        "producer-gaps-header": boolean;
+        /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
+        "record-headers-base64-header": string;
+        /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
+        "record-timestamp-header": string;
         /** @description `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor. */
         "order-query": "oldest" | "newest";
-        /** @description The maximum size of the records. The first record is returned even if it is larger. */
-        "maxBytes-query": number;
         /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
         "wait-query": string;
-        /** @description The ETag of a cached response. */
-        "if-none-match-header": string;
         /** @description An earlier delivery whose remaining records were processed. May be empty. */
         "done-query": string;
         /** @description An earlier delivery whose remaining records failed. May be empty. */
@@ -5262,17 +5337,15 @@ export interface components {
         Location: string;
         /** @description The id of the broker’s cluster. Empty until it has joined one. */
         "Synod-Cluster": string;
-        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-        ETag: string;
         /** @description The broker that leads the partition. */
         "Synod-Leader": string;
         /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
         "Record-Slot": string;
-        "Cache-Control": string;
-        /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
-        "Synod-Lost": string;
+        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+        ETag: string;
         /** @description `true` if an earlier request with this key was already stored. */
         "Idempotency-Replayed": string;
+        "Cache-Control": string;
         "Record-Offset": string;
         "Record-Partition": string;
         "Record-Timestamp": string;
@@ -5282,6 +5355,8 @@ export interface components {
         "Record-Key-Base64": string;
         /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
         "Record-Headers-Base64": string;
+        /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
+        "Synod-Lost": string;
         /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
         "Record-Ballot": string;
         /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
@@ -5556,9 +5631,9 @@ export interface operations {
                 /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: components["parameters"]["expected-offset-header"];
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
-                "record-headers-base64"?: string;
+                "record-headers-base64"?: components["parameters"]["record-headers-base64-header"];
                 /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
-                "record-timestamp"?: string;
+                "record-timestamp"?: components["parameters"]["record-timestamp-header"];
             };
             path: {
                 /** @description The name of a topic. */
@@ -5892,6 +5967,244 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            /** @description Another broker leads all partitions of the request. */
+            307: {
+                headers: {
+                    Location: components["headers"]["Location"];
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    readTable: {
+        parameters: {
+            query?: {
+                /** @description List only keys with this prefix. */
+                prefix?: string;
+                /** @description The `nextPageToken` of the previous page. Repeat `prefix` with it. */
+                pageToken?: string;
+                /** @description The maximum number of records. */
+                limit?: number;
+                /** @description The maximum size of the records. The first record is returned even if it is larger. */
+                maxBytes?: components["parameters"]["maxBytes-query"];
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                consistency?: components["parameters"]["consistency-query"];
+            };
+            header?: {
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
+                "read-after"?: components["parameters"]["read-after-header"];
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The page. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["TablePage"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getValue: {
+        parameters: {
+            query?: {
+                /** @description With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`. */
+                keyEncoding?: components["parameters"]["keyEncoding-query"];
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                consistency?: components["parameters"]["consistency-query"];
+            };
+            header?: {
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
+                "read-after"?: components["parameters"]["read-after-header"];
+                /** @description The ETag of a cached response. */
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
+                key: components["parameters"]["key-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The value. */
+            200: {
+                headers: {
+                    /** @description Identifies this value of the key, for If-Match. */
+                    ETag?: string;
+                    "Record-Offset": components["headers"]["Record-Offset"];
+                    "Record-Partition": components["headers"]["Record-Partition"];
+                    "Record-Timestamp": components["headers"]["Record-Timestamp"];
+                    "Record-Key": components["headers"]["Record-Key"];
+                    "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
+                    "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/octet-stream": string;
+                };
+            };
+            /** @description The key still has the value with that ETag. */
+            304: {
+                headers: {
+                    /** @description Identifies this value of the key, for If-Match. */
+                    ETag?: string;
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    putValue: {
+        parameters: {
+            query?: {
+                /** @description With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`. */
+                keyEncoding?: components["parameters"]["keyEncoding-query"];
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
+                acks?: components["parameters"]["acks-query"];
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+                redirect?: components["parameters"]["redirect-query"];
+            };
+            header?: {
+                /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
+                "idempotency-key"?: components["parameters"]["idempotency-key-header"];
+                /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
+                "producer-id"?: components["parameters"]["producer-id-header"];
+                /** @description A higher epoch fences producers with the same id and a lower epoch. */
+                "producer-epoch"?: components["parameters"]["producer-epoch-header"];
+                /** @description The sequence number of the first record. It starts at 0 in each partition. */
+                "producer-seq"?: components["parameters"]["producer-seq-header"];
+                /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+                "producer-gaps"?: components["parameters"]["producer-gaps-header"];
+                /** @description Append only if the first record gets this offset. */
+                "expected-offset"?: components["parameters"]["expected-offset-header"];
+                /** @description Write only if the key still has the value with this ETag. `*` stands for any value. */
+                "if-match"?: string;
+                /** @description Write only if the key has no value. */
+                "if-none-match"?: "*";
+                /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
+                "record-headers-base64"?: components["parameters"]["record-headers-base64-header"];
+                /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
+                "record-timestamp"?: components["parameters"]["record-timestamp-header"];
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
+                key: components["parameters"]["key-path"];
+            };
+            cookie?: never;
+        };
+        /** @description The value. */
+        requestBody: {
+            content: {
+                /** @example hello */
+                "application/octet-stream": string;
+            };
+        };
+        responses: {
+            /** @description An earlier attempt was already stored. */
+            200: {
+                headers: {
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    /** @description Identifies this value of the key, for If-Match. */
+                    ETag?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Receipt"];
+                };
+            };
+            /** @description Stored. */
+            201: {
+                headers: {
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
+                    /** @description Identifies this value of the key, for If-Match. */
+                    ETag?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Receipt"];
+                };
+            };
+            /** @description Another broker leads all partitions of the request. */
+            307: {
+                headers: {
+                    Location: components["headers"]["Location"];
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    deleteValue: {
+        parameters: {
+            query?: {
+                /** @description With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`. */
+                keyEncoding?: components["parameters"]["keyEncoding-query"];
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
+                acks?: components["parameters"]["acks-query"];
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+                redirect?: components["parameters"]["redirect-query"];
+            };
+            header?: {
+                /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
+                "idempotency-key"?: components["parameters"]["idempotency-key-header"];
+                /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
+                "producer-id"?: components["parameters"]["producer-id-header"];
+                /** @description A higher epoch fences producers with the same id and a lower epoch. */
+                "producer-epoch"?: components["parameters"]["producer-epoch-header"];
+                /** @description The sequence number of the first record. It starts at 0 in each partition. */
+                "producer-seq"?: components["parameters"]["producer-seq-header"];
+                /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+                "producer-gaps"?: components["parameters"]["producer-gaps-header"];
+                /** @description Append only if the first record gets this offset. */
+                "expected-offset"?: components["parameters"]["expected-offset-header"];
+                /** @description Write only if the key still has the value with this ETag. `*` stands for any value. */
+                "if-match"?: string;
+                /** @description Write only if the key has no value. */
+                "if-none-match"?: "*";
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The key, percent-encoded: `a/b` is `a%2Fb`. */
+                key: components["parameters"]["key-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The tombstone is stored. */
+            200: {
+                headers: {
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Receipt"];
+                };
             };
             /** @description Another broker leads all partitions of the request. */
             307: {
@@ -7796,7 +8109,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: components["parameters"]["key-path"];
+                key: string;
             };
             cookie?: never;
         };
@@ -7825,7 +8138,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: components["parameters"]["key-path"];
+                key: string;
             };
             cookie?: never;
         };
@@ -7852,7 +8165,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: components["parameters"]["key-path"];
+                key: string;
             };
             cookie?: never;
         };

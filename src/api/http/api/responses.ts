@@ -44,6 +44,14 @@ export const READ_CODES = [
   'upgrade-unfinished',
 ] as const
 
+export const KEY_INDEX_CODES = [
+  'key-index-required',
+  'key-index-behind',
+  'key-misplaced',
+  'replica-behind',
+  'replica-damaged',
+] as const
+
 export const redirectResponse = {
   description: 'Another broker leads all partitions of the request.',
   headers: z.object({ Location: z.string().describe('The same URL on that broker.') }),

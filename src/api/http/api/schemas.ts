@@ -154,6 +154,11 @@ export const recordInputSchema = z
       .describe('More headers, with values of any bytes in base64.'),
     partition: partitionNumber.optional(),
     timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
+    expectedKeyOffset: count(
+      'Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records ' +
+        'of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.',
+      { min: -1 },
+    ).optional(),
   })
   .openapi('RecordInput', {
     description:

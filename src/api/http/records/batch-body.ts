@@ -2,6 +2,7 @@ import { asBuffer } from '../../../base/codec/bytes.ts'
 import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
 import { SynodError } from '../../../base/errors.ts'
+import { NO_VALUE } from '../../../services/log/port/keys.ts'
 import {
   CONTENT_TYPE_BYTES_MAX,
   isFieldGiven,
@@ -32,6 +33,7 @@ const RECORD_FIELDS = [
   'headersBase64',
   'partition',
   'timestamp',
+  'expectedKeyOffset',
 ] as const
 const VALUE_FIELDS = ['value', 'text', 'base64'] as const
 const HEADER_FIELDS = ['headers', 'headersBase64'] as const
@@ -107,7 +109,9 @@ function checkedList(records: unknown): readonly unknown[] {
 export function parseRecord(source: Buffer): PlacedDraft {
   const { envelope: record, sourceOf } = parseEnvelope(source, LINE)
   if (Array.isArray(record)) throw lineIsArray()
-  return placedDraft(record, '', sourceOf)
+  const placed = placedDraft(record, '', sourceOf)
+  if (placed.expected === undefined) return placed
+  throw invalid('/expectedKeyOffset', 'An ingest has no conditions.', 'Send the record in a batch.')
 }
 
 function lineIsArray(): SynodError {
@@ -135,7 +139,19 @@ function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceO
   return {
     draft: inFormOfType(draft, pointer),
     partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
+    expected: expectedOf(record['expectedKeyOffset'] ?? undefined, key, pointer),
   }
+}
+
+function expectedOf(value: unknown, key: RecordDraft['key'], pointer: string): number | undefined {
+  if (value === undefined) return undefined
+  const makeError = invalidAt(pointer, 'expectedKeyOffset')
+  if (key === undefined) throw makeError('The record has a condition on its key, but no key.', 'Add `key`.')
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= NO_VALUE) return value
+  throw makeError(
+    `${JSON.stringify(value).slice(0, 40)} is not an offset.`,
+    'Give the offset of the key’s latest record, or -1 for a key without a value.',
+  )
 }
 
 /** The content type becomes a header when the value is read on its own. */

@@ -15,6 +15,7 @@ import { GROUP_STATUS_ENDPOINTS } from './group-status.ts'
 import { GROUP_ENDPOINTS } from './groups.ts'
 import { ISSUER_ENDPOINTS } from './issuers.ts'
 import { KEY_ENDPOINTS } from './keys.ts'
+import { LATEST_VALUE_ENDPOINTS } from './latest-values.ts'
 import { OPERATION_ENDPOINTS } from './operations.ts'
 import { PAGE_ENDPOINTS } from './pages.ts'
 import { PARTITION_ENDPOINTS } from './partitions.ts'
@@ -38,6 +39,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...TOPIC_ENDPOINTS,
   ...PRODUCE_ENDPOINTS,
   ...RECORD_PAGE_ENDPOINTS,
+  ...LATEST_VALUE_ENDPOINTS,
   ...STREAM_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,

@@ -9,6 +9,7 @@ import {
   INVALID_BODY,
   json,
   jsonResponse,
+  KEY_INDEX_CODES,
   PARTITION_MISSING,
   redirectResponse,
   textResponse,
@@ -22,7 +23,7 @@ import { parseTimestamp } from '../records/timestamp.ts'
 import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, redirection, type TextResponse, type RedirectQuery } from '../server/response.ts'
 
-const acks = acksSchema.optional()
+export const acks = acksSchema.optional()
 const partition = integerParameter('The target partition. By default it is chosen by key, or round-robin.', {
   min: 0,
   max: 99_999,
@@ -32,27 +33,53 @@ const recordTimestamp = z
   .transform(parseTimestamp)
   .pipe(z.number('Write it as 2026-01-31T12:00:00.000Z, with a year from 1970 to 9999.'))
 
-const producedHeaders = z.object({
+/** Of a request whose body is the value of one record. */
+export const recordHeaderShape = {
+  'record-headers-base64': z
+    .string()
+    .optional()
+    .describe(
+      'Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.',
+    ),
+  'record-timestamp': recordTimestamp.optional().openapi({
+    type: 'string',
+    format: 'date-time',
+    description: 'The producer’s timestamp. Readers see it, but the broker does not use it.',
+  }),
+}
+export const recordBody = {
+  description: 'The value.',
+  content: {
+    'application/octet-stream': {
+      schema: z.string().openapi({ format: 'binary' }),
+      example: 'hello',
+    },
+  },
+  required: true,
+}
+
+export const producedHeaders = z.object({
   'Synod-Leader': z.string().optional().describe('The broker that leads the partition.'),
   'Record-Slot': z
     .string()
     .optional()
     .describe('The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.'),
 })
-const replayedHeaders = producedHeaders.extend({
+export const replayedHeaders = producedHeaders.extend({
   'Idempotency-Replayed': z
     .string()
     .optional()
     .describe('`true` if an earlier request with this key was already stored.'),
 })
 
-const APPEND_CODES = [
+export const APPEND_CODES = [
   ...PARTITION_MISSING,
   'producer-fenced',
   'too-many-partitions',
   'sequence-gap',
   'topic-closed',
   'offset-mismatch',
+  'key-misplaced',
   'record-too-large',
   'unsupported-media-type',
   'idempotency-key-reused',
@@ -95,29 +122,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
           acks,
           redirect,
         }),
-        headers: idempotencyHeaders.extend({
-          'record-headers-base64': z
-            .string()
-            .optional()
-            .describe(
-              'Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.',
-            ),
-          'record-timestamp': recordTimestamp.optional().openapi({
-            type: 'string',
-            format: 'date-time',
-            description: 'The producer’s timestamp. Readers see it, but the broker does not use it.',
-          }),
-        }),
-        body: {
-          description: 'The value.',
-          content: {
-            'application/octet-stream': {
-              schema: z.string().openapi({ format: 'binary' }),
-              example: 'hello',
-            },
-          },
-          required: true,
-        },
+        headers: idempotencyHeaders.extend(recordHeaderShape),
+        body: recordBody,
       },
       responses: {
         200: jsonResponse('An earlier attempt was already stored.', receiptSchema, replayedHeaders),
@@ -166,7 +172,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         201: jsonResponse('Stored.', batchReceiptSchema, producedHeaders),
         307: redirectResponse,
       },
-      problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
+      problems: [...APPEND_CODES, ...INVALID_BODY, ...KEY_INDEX_CODES, 'key-changed', 'partial-append'],
     },
     body: 'batch',
     async handle(request, { params, query, headers }) {
@@ -246,7 +252,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 /** A request whose partition the broker chooses is redirected only if one broker leads the whole topic. */
-function redirectionOf(
+export function redirectionOf(
   request: ApiRequest,
   query: RedirectQuery,
   { topic, parts, isPinned }: AppendPlan,
@@ -260,7 +266,7 @@ function redirectionOf(
  * The response when all parts are stored. It has Synod-Leader if one broker leads them all, Record-Slot if one slot holds all
  * records, and Idempotency-Replayed if nothing was new.
  */
-function receipts(
+export function receipts(
   request: ApiRequest,
   plan: AppendPlan,
   outcomes: readonly PartOutcome[],

@@ -55,7 +55,7 @@ const CACHED_S = 3_600
 /** Increment this when the representation of records changes, to invalidate cached responses. */
 const FORMAT_VERSION = 2
 
-const pageShape = {
+export const pageShape = {
   ...selectionShape,
   order: z.enum(['oldest', 'newest']).optional().openapi({
     description:
@@ -78,7 +78,7 @@ const cacheHeaders = z.object({
   ETag: z.string().optional().describe('Present if the response never changes.'),
   'Cache-Control': z.string().optional(),
 })
-const ifNoneMatch = readAfter.extend({
+export const ifNoneMatch = readAfter.extend({
   'if-none-match': z.string().optional().describe('The ETag of a cached response.'),
 })
 const placeHeaderShape = {
@@ -343,7 +343,7 @@ function cachingOf(
 }
 
 /** Responds with 304 if If-None-Match, which uses weak comparison (RFC 9110, 13.1.2), has the ETag of `headers`. */
-function sentNotModified(
+export function sentNotModified(
   { outgoing }: Exchange,
   requested: string | undefined,
   headers: OutgoingHttpHeaders,

@@ -1,5 +1,12 @@
 import { SynodError } from '../../../base/errors.ts'
+import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
+import {
+  CONDITIONS_PER_BATCH_MAX,
+  keyIndexRequired,
+  wrongPartition,
+  type KeyCondition,
+} from '../../../services/log/port/keys.ts'
 import { hashPartition } from '../../../services/log/port/partitioner.ts'
 import type { Idempotency, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
@@ -19,6 +26,8 @@ export interface AppendOptions {
 export interface PlacedDraft {
   readonly draft: RecordDraft
   readonly partition: number | undefined
+  /** The condition on its key. */
+  readonly expected?: KeyCondition['expected'] | undefined
 }
 
 /** The records of a request that go to one partition. They are stored atomically. */
@@ -27,6 +36,7 @@ export interface PlanPart {
   readonly drafts: RecordDraft[]
   /** The index of each draft in the request. */
   readonly positions: number[]
+  conditions?: readonly KeyCondition[]
 }
 
 /** Where the records of a request go. */
@@ -58,19 +68,34 @@ export function planAppend(
   if (!Array.isArray(records)) {
     checkRecord(caller, topic, records.draft)
     const pinned = pinnedPartition(records, topic, options)
-    const part = { partition: pinned ?? sticky.next(topic), drafts: [records.draft], positions: [0] }
+    const part: PlanPart = {
+      partition: pinned ?? sticky.next(topic),
+      drafts: [records.draft],
+      positions: [0],
+    }
+    if (records.expected !== undefined) part.conditions = conditionsOf(topic, [records])
     return { topic, options, parts: [part], isPinned: pinned !== undefined }
   }
   for (const [position, { draft }] of records.entries()) checkRecord(caller, topic, draft, position)
   const parts = new Map<number, PlanPart>()
   let free: number | undefined
+  let isConditional = false
   for (const [position, record] of records.entries()) {
     const partition = pinnedPartition(record, topic, options) ?? (free ??= sticky.next(topic))
     let part = parts.get(partition)
     if (part === undefined) parts.set(partition, (part = { partition, drafts: [], positions: [] }))
     part.drafts.push(record.draft)
     part.positions.push(position)
+    isConditional ||= record.expected !== undefined
   }
+  const conditions = isConditional ? conditionsOf(topic, records) : undefined
+  if (conditions !== undefined && parts.size > 1)
+    throw new SynodError(
+      'invalid-parameter',
+      `A batch with expectedKeyOffset is stored atomically in one partition, but the records go to ${parts.size}.`,
+      { hint: 'Send one request per key.' },
+    )
+  if (conditions !== undefined) for (const part of parts.values()) part.conditions = conditions
   const option = onePartitionOption(options)
   if (parts.size > 1 && option !== undefined)
     throw new SynodError(
@@ -81,16 +106,35 @@ export function planAppend(
   return { topic, options, parts: [...parts.values()], isPinned: free === undefined }
 }
 
+/** Each record with a condition has a key. Errors: 'key-index-required', 'batch-too-large'. */
+function conditionsOf(topic: Topic, records: readonly PlacedDraft[]): KeyCondition[] {
+  if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
+  const conditions = records.flatMap(({ draft, expected }) =>
+    expected === undefined ? [] : { key: draft.key!, expected },
+  )
+  if (conditions.length <= CONDITIONS_PER_BATCH_MAX) return conditions
+  throw new SynodError('batch-too-large', `The batch has ${conditions.length} conditions.`, {
+    hint: `Send at most ${CONDITIONS_PER_BATCH_MAX}. Only the first record of a key needs expectedKeyOffset.`,
+  })
+}
+
 /**
  * Uses the first that exists: the explicit partition, the record's key, the request's idempotency key or producer id (so that a
- * retry reaches the same partition). Undefined if any partition will do. Errors: 'partition-not-found', 'invalid-parameter'.
+ * retry reaches the same partition). Undefined if any partition will do. Errors: 'partition-not-found', 'key-misplaced',
+ * 'invalid-parameter'.
  */
 export function pinnedPartition(
   { draft, partition }: PlacedDraft,
   topic: Topic,
   { idempotency, expectedOffset }: AppendOptions,
 ): number | undefined {
-  if (partition !== undefined) return findPartition(topic, partition)
+  if (partition !== undefined) {
+    findPartition(topic, partition)
+    const home =
+      draft.key !== undefined && hasKeyIndex(topic.config) ? partitionOfKey(topic, draft.key) : partition
+    if (home !== partition) throw wrongPartition(partition, home)
+    return partition
+  }
   const key = draft.key ?? (idempotency?.kind === 'key' ? idempotency.key : idempotency?.id)
   if (key !== undefined) return partitionOfKey(topic, key)
   if (expectedOffset === undefined || topic.partitions.length === 1) return undefined

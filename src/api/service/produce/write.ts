@@ -56,7 +56,7 @@ export class ProduceRequest {
 
   /** Resolves with one outcome for each part, in order. Errors: those of `Caller.authorize`. */
   append(plan: AppendPlan): Promise<readonly PartOutcome[]> {
-    this.#caller.meter.payPartitions(plan.parts.length)
+    this.#caller.meter.payPartitions(plan.parts[0]!.conditions?.length ?? plan.parts.length)
     return appendParts(this.#caller, plan)
   }
 
@@ -95,12 +95,12 @@ export function appendParts(
     const { holder } = meter
     for (let index = 0; index < parts.length; index++) {
       const part = parts[index]!
-      const { partition } = part
+      const { partition, conditions } = part
       const fail = (error: unknown): void => settle(index, failed(part, error))
       try {
         const records = draftsAtLevel(ports.cluster.featureLevel() ?? 1, options, part.drafts)
         ports.log
-          .append({ topic, partition, records, idempotency, expectedOffset, acks, holder })
+          .append({ topic, partition, records, idempotency, expectedOffset, conditions, acks, holder })
           .then((receipt) => settle(index, { part, receipt }), fail)
       } catch (error) {
         fail(error)

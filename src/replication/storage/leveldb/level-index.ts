@@ -8,7 +8,7 @@ import { DamagedIndexError } from '../storage-errors.ts'
 
 const CACHE_BYTES = 16 * 1024 * 1024
 /** Marker file: the index was closed cleanly. */
-const CLOSED = 'CLOSED'
+export const CLOSED = 'CLOSED'
 /** Suffix that hides a table from LevelDB. */
 const UNREADABLE = '.unreadable'
 

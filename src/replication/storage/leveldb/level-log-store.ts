@@ -20,6 +20,7 @@ import { NotesOnDisk } from '../notes.ts'
 import type { StoreFiles, StoreOptions } from '../options.ts'
 import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
+import { LevelDerivedDatabase } from './level-derived.ts'
 import { openLevelIndex } from './level-index.ts'
 import { LevelKeyValue, type LevelOptions } from './level-key-value.ts'
 import { findTruncatedTables, tablesIn } from './level-tables.ts'
@@ -102,7 +103,8 @@ async function openFiles(
       warn: (sentence) => options.onWarning?.(sentence),
     })
     for (const database of [journalFolder, indexFolder]) await makeDatabasePrivate(database)
-    return { journal, index: index.database, identity, notes, setIndexAside: () => index.setAside() }
+    const keys = new LevelDerivedDatabase(join(folder, 'keys'), (sentence) => options.onWarning?.(sentence))
+    return { journal, index: index.database, keys, identity, notes, setIndexAside: () => index.setAside() }
   } catch (error) {
     await journal.close()
     if (error instanceof DamagedStoreError) throw error

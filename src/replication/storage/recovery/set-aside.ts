@@ -4,7 +4,7 @@ import { exists, syncFolder } from '../folder.ts'
 import { FENCED_FILE } from '../notes.ts'
 
 /** The store's other files. One of them may be the only evidence that the journal must not be used. */
-const OTHER_FILES = ['index', 'index-damaged', 'clean.json', 'short-runs.json', FENCED_FILE]
+const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
 
 /**
  * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing, and

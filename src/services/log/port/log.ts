@@ -1,5 +1,6 @@
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { BrokerId } from '../../../base/ids.ts'
+import type { KeyCondition } from './keys.ts'
 import type { CommittedBatch, Idempotency, RecordDraft } from './record.ts'
 import type { Selection } from './selection.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -46,6 +47,8 @@ export interface AppendRequest {
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined
+  /** Only for a topic with a key index. They add the errors of `LatestValues`, and 'key-changed' {keyOffset}. */
+  readonly conditions?: readonly KeyCondition[] | undefined
   readonly acks: 'majority' | 'all'
   /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined

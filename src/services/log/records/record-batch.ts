@@ -162,6 +162,16 @@ function writeHeader(
   return writeInt53(body, expectedOffset, at)
 }
 
+/** A copy of the batch with this expected offset, in place of any other. */
+export function withExpectedOffset(body: Uint8Array, expectedOffset: number): Buffer {
+  const { contentStart, expectedOffset: former } = peekBatch(body)
+  const at = former === undefined ? contentStart : contentStart - 8
+  const copy = Buffer.concat([body.subarray(0, at), Buffer.alloc(8), body.subarray(contentStart)])
+  copy[1]! |= EXPECTS_OFFSET
+  writeInt53(copy, expectedOffset, at)
+  return copy
+}
+
 /** A plain batch has neither idempotency fields nor an expected offset. */
 export function isPlainBatch(body: Uint8Array): boolean {
   return body[0] === VERSION && body[1] === 0

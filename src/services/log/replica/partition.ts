@@ -14,6 +14,8 @@ import { AllInSyncAcks, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from '../../../replication/errors.ts'
 import { LateCheckpoints, Replays } from '../retention/late-checkpoints.ts'
+import type { PartitionKeys } from './partition-keys.ts'
+import { decide, readOffered } from '../records/duplicates.ts'
 import { OwnLag } from './own-lag.ts'
 import { recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
@@ -28,6 +30,8 @@ import { Trimming } from '../retention/trimming.ts'
 interface RecordResources {
   readonly batches: BatchSource
   readonly time: RecordTime
+  /** Called when a replica opens, and when the settings of its topic change. */
+  readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
 }
 
 type PartitionOptions = GroupStart &
@@ -50,10 +54,11 @@ export class Partition implements HostedGroup {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
   readonly appends = new RunningAppends()
+  keys: PartitionKeys | undefined
   readonly #self: BrokerId
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
-  readonly #shared: Pick<PartitionOptions, 'host' | 'time'>
+  readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
   readonly #batches: ReplicaBatches
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
@@ -69,7 +74,7 @@ export class Partition implements HostedGroup {
     this.group = options.group
     this.#self = options.self.broker
     const { host, batches, time, config, applied, replays } = options
-    this.#shared = { host, time }
+    this.#shared = { host, time, configureKeys: options.configureKeys }
     this.#batches = batches.open(this)
     this.#machine = new RecordMachine(config)
     this.#machine.restore(options.rows, applied)
@@ -84,7 +89,7 @@ export class Partition implements HostedGroup {
       machine: this.#machine,
       tuning: tuningOf(config),
       listener: {
-        join: coalesceBatches,
+        join: (queue) => coalesceBatches(this.keys?.admit(queue) ?? queue),
         stamp: (body) => this.#stamp(body),
         applied: (entry, result) => this.#applied(entry, result),
         turnEnded: () => this.#turnEnded(),
@@ -92,6 +97,7 @@ export class Partition implements HostedGroup {
         wasReset: () => {
           this.#batches.clear()
           this.#ownLag.wasReset()
+          this.keys?.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
         dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs),
@@ -111,6 +117,7 @@ export class Partition implements HostedGroup {
       newMachine: () => new RecordMachine(config),
       mayDrop: (last) => this.#trimming.mayDrop(last),
     })
+    options.configureKeys?.(this, config)
   }
 
   get highWatermark(): number {
@@ -127,6 +134,10 @@ export class Partition implements HostedGroup {
     return this.#ownLag.isCurrent
   }
 
+  get compactionSlot(): number {
+    return 0
+  }
+
   get rates(): RateHistory {
     return this.#rates
   }
@@ -135,6 +146,7 @@ export class Partition implements HostedGroup {
     this.replica.paxos.configure(tuningOf(config))
     this.#ownLag.configure(tuningOf(config))
     this.#trimming.configure(config)
+    this.#shared.configureKeys?.(this, config)
     this.replica.wake()
   }
 
@@ -147,6 +159,7 @@ export class Partition implements HostedGroup {
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
   ): Promise<AppendReceipt> {
     this.#trimming.checkRoom()
+    this.keys?.checkPlacement(body)
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
     this.appends.enter()
@@ -168,6 +181,11 @@ export class Partition implements HostedGroup {
     } finally {
       this.appends.leave()
     }
+  }
+
+  /** Whether the applied state would keep the batch out of the log because of its idempotency fields. */
+  isRepeated(body: Uint8Array): boolean {
+    return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
   }
 
   /** Reads committed batches from the one that contains `fromOffset`. Waits up to `waitMs` for the first. */
@@ -237,6 +255,7 @@ export class Partition implements HostedGroup {
     this.#stopError = error
     this.replica.stop(error)
     this.#lateCheckpoints.stop()
+    this.keys?.stop()
     this.#waiters.wakeThrough(Infinity)
     this.#allInSyncAcks.giveUp()
     this.#batches.close()
@@ -286,6 +305,7 @@ export class Partition implements HostedGroup {
   }
 
   #applied(entry: Entry, result: AppliedBatch): void {
+    this.keys?.applied(entry, result)
     if (result.kind !== 'appended') return
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     this.#batches.add(entry, result.baseOffset)

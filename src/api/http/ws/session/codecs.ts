@@ -236,15 +236,15 @@ function draftsWithValues(data: Buffer, { records }: ClientFrameOf<'produce'>): 
     sourceOf,
   )
   let at = 0
-  const drafts = placed.map(({ draft, partition }, index): PlacedDraft => {
+  const drafts = placed.map((record, index): PlacedDraft => {
     const { form, size } = shapes[index] ?? {}
-    if (size === undefined && form === undefined) return { draft, partition }
+    if (size === undefined && form === undefined) return record
     const pointer = `/records/${index}`
     const value = slice(values, at, size, pointer)
     at += value.length
     return {
-      draft: inFormOfType({ ...draft, form: formOf(form, value, pointer), value }, pointer),
-      partition,
+      ...record,
+      draft: inFormOfType({ ...record.draft, form: formOf(form, value, pointer), value }, pointer),
     }
   })
   if (at !== values.length) throw invalid('', `${values.length - at} bytes follow the last value.`)

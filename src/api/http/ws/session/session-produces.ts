@@ -62,10 +62,15 @@ export class SessionProduces {
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
     let write: ProduceRequest | undefined
+    let release: (() => void) | undefined
     try {
       write = new ProduceRequest(caller, frame.topic, data.length)
       const records = codec.recordsOf(data, frame)
-      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic()))
+      // The leader checks a condition before it queues the records, so later produces would overtake them.
+      const hold = records.some(({ expected }) => expected !== undefined)
+        ? new Promise<void>((resolve) => (release = resolve))
+        : undefined
+      const topic = await this.#inOrder(frame.topic, Promise.resolve(write.findTopic()), hold)
       const plan = planAppend(caller, topic, records, { idempotency, expectedOffset: undefined, acks })
       const results = resultsJson(caller, plan, await write.append(plan))
       if (connection.isOpen) connection.write([codec.produced(id, results)])
@@ -74,6 +79,7 @@ export class SessionProduces {
       this.#isFenced ||= this.#isTakenOver(error, ownProducer)
     } finally {
       write?.end()
+      release?.()
       claim.release()
       if (--this.#count === 0) this.#becameIdle()
     }
@@ -84,16 +90,19 @@ export class SessionProduces {
     this.#whenFinished?.()
   }
 
-  /** Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller. */
-  async #inOrder(topicName: string, found: Promise<Topic>): Promise<Topic> {
+  /** Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller. Later lookups also wait for `hold`. */
+  async #inOrder(topicName: string, found: Promise<Topic>, hold?: Promise<void>): Promise<Topic> {
     const before = this.#lookups.get(topicName)
     const scheduled = before === undefined ? found : Promise.allSettled([before, found])
-    this.#lookups.set(topicName, scheduled)
+    const last = hold === undefined ? scheduled : Promise.allSettled([scheduled, hold])
+    const forget = () => this.#lookups.get(topicName) === last && this.#lookups.delete(topicName)
+    this.#lookups.set(topicName, last)
     try {
       await scheduled
       return await found
     } finally {
-      if (this.#lookups.get(topicName) === scheduled) this.#lookups.delete(topicName)
+      if (hold === undefined) forget()
+      else void last.then(forget)
     }
   }
 

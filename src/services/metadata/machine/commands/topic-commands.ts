@@ -3,7 +3,12 @@ import type { Author } from '../../../access/principal.ts'
 import { configError, requireLevel, SynodError } from '../../../../base/errors.ts'
 import { groupId, topicId } from '../../../../base/ids.ts'
 import { describeDifferences } from '../../../../base/settings.ts'
-import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import {
+  DEFAULT_TOPIC_CONFIG,
+  hasKeyIndex,
+  topicSettings,
+  type TopicConfig,
+} from '../../../../base/topic-settings.ts'
 import {
   PARTITIONS_PER_TOPIC_MAX,
   replicationFactorOf,
@@ -169,6 +174,12 @@ const alterTopic = defineCommand({
       invalidConfig(changeProblem(topic.config, config, replicationFactor))
     if (problem !== undefined) return rejectWith(problem)
     if (addPartitions !== undefined) {
+      if (hasKeyIndex(config))
+        return rejectWith({
+          code: 'invalid-config',
+          detail: `Topic '${name}' has a key index or is compacted, so its number of partitions is fixed.`,
+          hint: 'More partitions would move keys away from their records. Copy the records to a new topic instead.',
+        })
       if (addPartitions.after !== before) {
         const detail = `Topic '${name}' received new partitions in the meantime.`
         return rejectWith({ code: 'etag-mismatch', detail, hint: 'Read the topic again, then retry.' })

@@ -1,0 +1,321 @@
+import { z } from '@hono/zod-openapi'
+
+import { hasCode, SynodError } from '../../../base/errors.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { NO_VALUE, type KeyCondition } from '../../../services/log/port/keys.ts'
+import type { RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
+import { parseSelection } from '../../../services/log/port/selection.ts'
+import type { Caller } from '../../service/caller.ts'
+import { findIndexedTopic, readLatestValue } from '../../service/keys/latest-values.ts'
+import { readTablePage } from '../../service/keys/table.ts'
+import { planAppend } from '../../service/produce/plan.ts'
+import { checkKey, KEY_BYTES_MAX } from '../../service/produce/record-limits.ts'
+import { ProduceRequest } from '../../service/produce/write.ts'
+import { CURSOR_TEXT_MAX } from '../../service/read/cursor.ts'
+import { PAGE_BYTES, PAGE_RECORDS } from '../../service/read/page.ts'
+import { topicIdentity } from '../../service/topics.ts'
+import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
+import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { etagOf, requiredTag } from '../api/etag.ts'
+import { consistency, freshnessOf, readAfter, redirect, topicParams } from '../api/parameters.ts'
+import {
+  jsonResponse,
+  KEY_INDEX_CODES,
+  READ_CODES,
+  redirectResponse,
+  TOPIC_MISSING,
+  valueContent,
+  valueHeaderShape,
+} from '../api/responses.ts'
+import { receiptSchema, recordSchema } from '../api/schemas.ts'
+import { resultsJson } from '../records/receipts.ts'
+import { draftFromRequest } from '../records/record-draft.ts'
+import { recordJson } from '../records/record-json.ts'
+import { valueHeaders } from '../records/value-headers.ts'
+import type { ApiRequest } from '../server/context.ts'
+import { mayRunAsCode } from '../server/cors.ts'
+import { reserveUntilSent, sendJson, sendResponse, type TextResponse } from '../server/response.ts'
+import {
+  acks,
+  APPEND_CODES,
+  producedHeaders,
+  receipts,
+  recordBody,
+  recordHeaderShape,
+  redirectionOf,
+  replayedHeaders,
+} from './produce.ts'
+import { ifNoneMatch, pageShape, sentNotModified } from './record-pages.ts'
+
+const keyParams = topicParams.extend({
+  key: z.string().openapi({ description: 'The key, percent-encoded: `a/b` is `a%2Fb`.', example: 'ada' }),
+})
+const keyEncoding = z.enum(['text', 'base64url']).optional().openapi({
+  description:
+    'With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.',
+  default: 'text',
+})
+const etagShape = { ETag: z.string().optional().describe('Identifies this value of the key, for If-Match.') }
+const writeQuery = z.object({ keyEncoding, acks, redirect })
+const writeHeaders = idempotencyHeaders.extend({
+  'if-match': z
+    .string()
+    .optional()
+    .describe('Write only if the key still has the value with this ETag. `*` stands for any value.'),
+  'if-none-match': z
+    .literal('*', 'A write takes only `*`.')
+    .optional()
+    .describe('Write only if the key has no value.'),
+})
+const WRITE_CODES = [...APPEND_CODES, ...KEY_INDEX_CODES, 'key-changed'] as const
+const CONDITIONS =
+  'If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the ' +
+  'same Idempotency-Key gets the first receipt.'
+
+const tablePageSchema = z
+  .object({
+    records: z.array(recordSchema),
+    nextPageToken: z
+      .string()
+      .optional()
+      .describe('The `pageToken` for the next page. Omitted on the last page.'),
+    cursor: z.string().describe('After the last page, follow the changes with `from=cursor:…`.'),
+  })
+  .openapi('TablePage')
+
+export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/keys',
+      operationId: 'readTable',
+      tags: ['records'],
+      access: 'read',
+      summary: 'List the latest record of each key',
+      description:
+        'All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are ' +
+        'left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`.',
+      request: {
+        params: topicParams,
+        headers: readAfter,
+        query: z.object({
+          prefix: z.string().max(KEY_BYTES_MAX).optional().describe('List only keys with this prefix.'),
+          pageToken: z
+            .string()
+            .max(CURSOR_TEXT_MAX + 32)
+            .optional()
+            .describe('The `nextPageToken` of the previous page. Repeat `prefix` with it.'),
+          limit: pageShape.limit,
+          maxBytes: pageShape.maxBytes,
+          consistency,
+        }),
+      },
+      responses: { 200: jsonResponse('The page.', tablePageSchema) },
+      problems: [...TOPIC_MISSING, ...READ_CODES, ...KEY_INDEX_CODES],
+    },
+    handle: async ({ env: exchange, req }) => {
+      const { topic: topicName } = req.valid('param')
+      const query = req.valid('query')
+      const { items, ...rest } = await readTablePage(exchange, {
+        topicName,
+        selection: parseSelection({ keyPrefixes: query.prefix ? [query.prefix] : [] }),
+        pageToken: query.pageToken,
+        recordsMax: query.limit ?? PAGE_RECORDS.default,
+        bytesMax: query.maxBytes ?? PAGE_BYTES.default,
+        freshnessOf: freshnessOf(query, req.valid('header')),
+        encode: (partition, record) => recordJson(topicName, partition, record),
+      })
+      const body = `{"records":[${items.join(',')}],${JSON.stringify(rest).slice(1)}`
+      reserveUntilSent(exchange, body.length)
+      sendJson(exchange.outgoing, 200, body)
+      return ALREADY_SENT
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/keys/{key}',
+      operationId: 'getValue',
+      tags: ['records'],
+      access: 'read-keys',
+      summary: 'Read the latest value of a key',
+      description:
+        'Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`.',
+      request: { params: keyParams, headers: ifNoneMatch, query: z.object({ keyEncoding, consistency }) },
+      responses: {
+        200: {
+          description: 'The value.',
+          content: valueContent,
+          headers: z.object({ ...etagShape, ...valueHeaderShape }),
+        },
+        304: { description: 'The key still has the value with that ETag.', headers: z.object(etagShape) },
+      },
+      problems: [
+        ...TOPIC_MISSING,
+        ...KEY_INDEX_CODES,
+        'key-not-found',
+        'offset-out-of-range',
+        'no-leader',
+        'no-quorum',
+      ],
+    },
+    handle: async ({ env: exchange, req }) => {
+      const [params, query, headers] = [req.valid('param'), req.valid('query'), req.valid('header')]
+      const key = keyOf(params, query)
+      const { topic, partition, record } = await readLatestValue(
+        exchange,
+        params.topic,
+        key,
+        freshnessOf(query, headers),
+      )
+      const ETag = keyEtag(exchange, topic, record.offset)
+      if (sentNotModified(exchange, headers['if-none-match'], { ETag })) return ALREADY_SENT
+      const sent = Object.assign(valueHeaders(partition, record), { ETag })
+      if (mayRunAsCode(exchange.incoming, record.contentType))
+        sent['Content-Type'] = 'text/plain; charset=utf-8'
+      reserveUntilSent(exchange, record.value.length)
+      sendResponse(exchange.outgoing, { status: 200, headers: sent, body: record.value })
+      return ALREADY_SENT
+    },
+  }),
+  produceEndpoint({
+    route: {
+      method: 'put',
+      path: '/v1/topics/{topic}/keys/{key}',
+      operationId: 'putValue',
+      tags: ['records'],
+      access: 'produce-keys',
+      summary: 'Set the value of a key: the body is the value',
+      description: `Appends a record, as a produce does. The topic needs \`keyIndex\`. ${CONDITIONS}`,
+      request: {
+        params: keyParams,
+        query: writeQuery,
+        headers: writeHeaders.extend(recordHeaderShape),
+        body: recordBody,
+      },
+      responses: {
+        200: jsonResponse(
+          'An earlier attempt was already stored.',
+          receiptSchema,
+          replayedHeaders.extend(etagShape),
+        ),
+        201: jsonResponse('Stored.', receiptSchema, producedHeaders.extend(etagShape)),
+        307: redirectResponse,
+      },
+      problems: [...WRITE_CODES, 'malformed-json'],
+    },
+    body: 'record',
+    handle: (request, input) =>
+      writeKey(request, input, () => draftFromRequest(request, {}, input.headers['record-timestamp'])),
+  }),
+  produceEndpoint({
+    route: {
+      method: 'delete',
+      path: '/v1/topics/{topic}/keys/{key}',
+      operationId: 'deleteValue',
+      tags: ['records'],
+      access: 'produce-keys',
+      summary: 'Delete the value of a key',
+      description: `Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. ${CONDITIONS}`,
+      request: { params: keyParams, query: writeQuery, headers: writeHeaders },
+      responses: {
+        200: jsonResponse('The tombstone is stored.', receiptSchema, replayedHeaders),
+        307: redirectResponse,
+      },
+      problems: WRITE_CODES,
+    },
+    body: 'record',
+    async handle(request, input) {
+      const response = await writeKey(request, input, () => TOMBSTONE)
+      return response.status === 201 ? { ...response, status: 200 } : response
+    },
+  }),
+]
+
+const TOMBSTONE: RecordDraft = {
+  form: 'tombstone',
+  key: undefined,
+  value: Buffer.alloc(0),
+  contentType: undefined,
+  timestampMs: undefined,
+  headers: [],
+}
+
+interface WriteInput {
+  readonly params: z.output<typeof keyParams>
+  readonly query: z.output<typeof writeQuery>
+  readonly headers: z.output<typeof writeHeaders>
+}
+
+/** `parse` returns the record without its key. It runs only once the write is admitted. */
+async function writeKey(
+  request: ApiRequest,
+  { params, query, headers }: WriteInput,
+  parse: () => RecordDraft,
+): Promise<TextResponse> {
+  const write = new ProduceRequest(request, params.topic, request.body.length)
+  try {
+    const draft = { ...parse(), key: keyOf(params, query) }
+    const options = appendOptionsOf(request, headers, query.acks)
+    const topic = await findIndexedTopic(request, params.topic)
+    const expected = expectedOf(request, topic, headers)
+    const plan = planAppend(request, topic, { draft, partition: undefined, expected }, options)
+    const elsewhere = redirectionOf(request, query, plan)
+    if (elsewhere !== undefined) return elsewhere
+    const outcomes = await write.append(plan)
+    const outcome = outcomes[0]!
+    if (outcome.receipt === undefined) throw withEtag(request, topic, outcome.error)
+    const response = receipts(request, plan, outcomes, resultsJson(request, plan, outcomes)[0]!)
+    const { baseOffset } = outcome.receipt
+    if (baseOffset !== undefined && draft.form !== 'tombstone')
+      response.headers['ETag'] = keyEtag(request, topic, baseOffset)
+    return response
+  } finally {
+    write.end()
+  }
+}
+
+function keyOf(
+  { key: text }: z.output<typeof keyParams>,
+  query: { readonly keyEncoding?: string | undefined },
+): TextOrBytes {
+  const key = query.keyEncoding === 'base64url' ? Buffer.from(text, 'base64url') : text
+  if (typeof key !== 'string' && key.toString('base64url') !== text.replace(/={1,2}$/, ''))
+    throw invalid(`'${text.slice(0, 40)}' is not base64url.`, 'Use letters, digits, - and _.')
+  checkKey(key, invalid)
+  return key
+}
+
+function keyEtag(caller: Caller, topic: Topic, offset: number): string {
+  return etagOf({ id: topicIdentity(caller, topic), revision: offset })
+}
+
+function expectedOf(
+  caller: Caller,
+  topic: Topic,
+  { 'if-match': match, 'if-none-match': noneMatch }: WriteInput['headers'],
+): KeyCondition['expected'] | undefined {
+  if (match === undefined) return noneMatch === undefined ? undefined : NO_VALUE
+  if (noneMatch !== undefined)
+    throw invalid('The request has If-Match and If-None-Match.', 'Send one of the two.')
+  const tag = requiredTag(match)
+  if (tag === undefined) return 'any'
+  if (tag === '')
+    throw invalid(
+      `If-Match ${match.slice(0, 80)} is not one strong ETag.`,
+      'Send the ETag as you got it, with its quotes.',
+    )
+  const [, id, offset] = /^(.+)-(\d{1,15})$/.exec(tag) ?? []
+  // The ETag of another topic matches no record. The leader still answers, because it knows the current one.
+  return id === topicIdentity(caller, topic) ? Number(offset) : Number.MAX_SAFE_INTEGER
+}
+
+function withEtag(caller: Caller, topic: Topic, error: unknown): unknown {
+  if (!hasCode(error, 'key-changed') || error.facts['keyOffset'] === NO_VALUE) return error
+  const etag = keyEtag(caller, topic, error.facts['keyOffset'] as number)
+  return new SynodError(error.code, error.message, { facts: { ...error.facts, etag } })
+}
+
+function invalid(detail: string, hint: string): SynodError {
+  return new SynodError('invalid-parameter', detail, { hint })
+}

@@ -1,0 +1,54 @@
+import { SynodError } from '../../../base/errors.ts'
+import { hasKeyIndex } from '../../../base/topic-settings.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { patternOfKey } from '../../../services/access/key-patterns.ts'
+import { keyIndexRequired } from '../../../services/log/port/keys.ts'
+import type { StoredRecord, TextOrBytes } from '../../../services/log/port/record.ts'
+import type { Caller, Need } from '../caller.ts'
+import { partitionOfKey } from '../produce/plan.ts'
+import type { FreshnessOf } from '../read/start.ts'
+import { findTopic } from '../topics.ts'
+
+export interface LatestValue {
+  readonly topic: Topic
+  readonly partition: number
+  readonly record: StoredRecord
+}
+
+/** For a caller that has been authorized. Errors: 'key-index-required', and those of `findTopic`. */
+export async function findIndexedTopic(caller: Caller, name: string): Promise<Topic> {
+  const known = await findTopic(caller, name)
+  if (hasKeyIndex(known.config)) return known
+  // Another broker may have just turned it on.
+  const topic = await findTopic(caller, name, { linearizable: true })
+  if (hasKeyIndex(topic.config)) return topic
+  throw keyIndexRequired(topic)
+}
+
+/** Errors: 'key-not-found', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.get`. */
+export async function readLatestValue(
+  caller: Caller,
+  topicName: string,
+  key: TextOrBytes,
+  freshnessOf: FreshnessOf,
+): Promise<LatestValue> {
+  const need: Need = { rule: 'read-keys', topic: topicName, keys: [patternOfKey(key)] }
+  caller.authorize(need)
+  const topic = await findIndexedTopic(caller, topicName)
+  const partition = partitionOfKey(topic, key)
+  const { holder } = caller.meter
+  const batch = await caller.ports.latest.get({
+    topic,
+    partition,
+    key,
+    freshness: freshnessOf(partition),
+    holder,
+  })
+  caller.authorizeAgain(need)
+  if (batch !== undefined) return { topic, partition, record: batch.records[0]! }
+  const name = typeof key === 'string' ? key : Buffer.from(key).toString('base64url')
+  throw new SynodError(
+    'key-not-found',
+    `The key '${name.slice(0, 80)}' has no value in topic '${topic.name}'.`,
+  )
+}

@@ -1,0 +1,111 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
+import type { Caller } from '../caller.ts'
+import { decodeCursor, encodeCursor } from '../read/cursor.ts'
+import { PageItems, type PageRequest } from '../read/page.ts'
+import { encodingTurn, PARTITION_BYTES } from '../read/scheduler.ts'
+import { readNeed, resolvePlan, type FreshnessOf } from '../read/start.ts'
+import { findIndexedTopic } from './latest-values.ts'
+
+/** A page ends after this much, even if it has found no value. */
+const SCAN_BYTES_MAX = 16 * 1024 * 1024
+const SCAN_MS_MAX = 100
+
+export interface TableRequest<Item extends string | Uint8Array> extends Omit<
+  PageRequest<Item>,
+  'waitMs' | 'left'
+> {
+  readonly topicName: string
+  readonly selection: Selection | undefined
+  readonly pageToken: string | undefined
+}
+
+export interface TablePage<Item> {
+  readonly items: readonly Item[]
+  /** Undefined on the last page. */
+  readonly nextPageToken: string | undefined
+  /** Where the changes after the table begin. It is the same on all pages. */
+  readonly cursor: string
+}
+
+/** Where a page begins, and the end of each partition as the first page found it. */
+interface TablePosition {
+  readonly partition: number
+  readonly offset: number
+  readonly ends: ReadonlyMap<number, number>
+}
+
+/**
+ * Reads a page of the latest values. All pages show the topic as it was at the first one, so following from the cursor misses no
+ * change. Errors: 'invalid-cursor', 'topic-deleted', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.scan`.
+ */
+export async function readTablePage<Item extends string | Uint8Array>(
+  caller: Caller,
+  request: TableRequest<Item>,
+): Promise<TablePage<Item>> {
+  const { topicName, selection, pageToken, encode } = request
+  const { meter, ports, account } = caller
+  const need = readNeed(topicName)
+  caller.authorize(need)
+  const topic = await findIndexedTopic(caller, topicName)
+  const start =
+    pageToken === undefined
+      ? await firstPosition(caller, topic, request.freshnessOf)
+      : positionOf(pageToken, topic)
+  const { ends } = start
+  let { partition, offset } = start
+  const page = new PageItems<Item>(request)
+  const { timers } = caller.options
+  const deadlineMs = timers.nowMs() + SCAN_MS_MAX
+  for (let scanned = 0; partition < ends.size;) {
+    const untilOffset = ends.get(partition)!
+    if (offset >= untilOffset) {
+      partition++
+      offset = 0
+      continue
+    }
+    if (page.isFull || scanned >= SCAN_BYTES_MAX || (scanned > 0 && timers.nowMs() > deadlineMs)) break
+    const bounds = { fromOffset: offset, untilOffset, selection, ...page.room }
+    const part = await ports.latest.scan({
+      topic,
+      partition,
+      ...bounds,
+      freshness: undefined,
+      holder: meter.holder,
+    })
+    scanned += PARTITION_BYTES + part.scannedBytes
+    // The response is charged when it is sent.
+    meter.pay('readBytesPerSecond', Math.max(0, part.scannedBytes - (part.batch?.byteLength ?? 0)))
+    await encodingTurn(account, PARTITION_BYTES + part.scannedBytes)
+    offset =
+      part.batch?.records.find((record) => !page.add(encode(partition, record)))?.offset ?? part.nextOffset
+  }
+  caller.authorizeAgain(need)
+  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, positions: ends, firstPartition: 0 })
+  const nextPageToken = partition < ends.size ? `${partition}.${offset}.${cursor}` : undefined
+  return { items: page.items, nextPageToken, cursor }
+}
+
+async function firstPosition(caller: Caller, topic: Topic, freshnessOf: FreshnessOf): Promise<TablePosition> {
+  const plan = new Map(topic.partitions.map(({ partition }) => [partition, { kind: 'latest' } as const]))
+  caller.meter.payPartitions(plan.size)
+  return { partition: 0, offset: 0, ends: await resolvePlan(caller, { topic, plan }, freshnessOf) }
+}
+
+function positionOf(token: string, topic: Topic): TablePosition {
+  const [, partition, offset, text] = /^(\d{1,3})\.(\d{1,15})\.(.+)$/.exec(token) ?? []
+  const cursor = text === undefined ? undefined : decodeCursor(text)
+  const hint = 'Start again without a page token.'
+  if (cursor !== undefined && cursor.topicId !== topic.id)
+    throw new SynodError(
+      'topic-deleted',
+      `The page token belongs to another topic than the present '${topic.name}'.`,
+      { hint },
+    )
+  if (cursor?.isWholeTopic !== true || cursor.positions.size !== topic.partitions.length)
+    throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token of this table.`, {
+      hint,
+    })
+  return { partition: Number(partition), offset: Number(offset), ends: cursor.positions }
+}

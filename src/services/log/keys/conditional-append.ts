@@ -1,0 +1,90 @@
+import { isUtf8 } from 'node:buffer'
+import { SynodError } from '../../../base/errors.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import { NO_VALUE, type KeyCondition } from '../port/keys.ts'
+import type { AppendReceipt } from '../port/log.ts'
+import { withExpectedOffset } from '../records/record-batch.ts'
+import { isTombstoneRecord } from '../records/record-codec.ts'
+import type { KeyIndex } from './key-index.ts'
+import { CHECK_AGAIN } from './key-watches.ts'
+import { latestRecords } from './lookups.ts'
+
+export interface ConditionalAppend {
+  /** No other append may use this object. */
+  readonly batch: Uint8Array
+  readonly conditions: readonly KeyCondition[]
+  readonly acks: 'majority' | 'all'
+  readonly timeoutMs: number
+}
+
+/**
+ * Leader only. Stores the batch if its conditions hold at its slot (DESIGN.md#conditional-writes).
+ * Errors: 'key-changed' {keyOffset}, and those of `latestRecords` and `Partition.append`.
+ */
+export async function appendIf(
+  index: KeyIndex,
+  { batch, conditions, acks, timeoutMs }: ConditionalAppend,
+  clock: Timers,
+): Promise<AppendReceipt> {
+  const { partition, watches } = index
+  const deadlineMs = clock.nowMs() + timeoutMs
+  const append = (body: Uint8Array) => partition.append(body, { acks, timeoutMs: deadlineMs - clock.nowMs() })
+  const keys = conditions.map(({ key }) => Buffer.from(key))
+  const watch = watches.open(batch, keys)
+  try {
+    for (let isConfirmed = false; clock.nowMs() < deadlineMs;) {
+      watch.isOutdated = false
+      const error = await firstUnmet(index, conditions, keys)
+      if (error === undefined) {
+        try {
+          return await append(batch)
+        } catch (refusal) {
+          if (refusal !== CHECK_AGAIN) throw refusal
+          if (!watch.isOutdated) await watches.nextApplied(clock)
+          continue
+        }
+      }
+      if (!isConfirmed) {
+        // A deposed leader, or one that has not applied its predecessor's entries, knows only an old state of the key.
+        await partition.replica.readBarrier()
+        isConfirmed = true
+        if (watch.isOutdated) continue
+      }
+      if (!partition.isRepeated(batch)) throw error
+      // An earlier attempt may be what changed the key. Apply returns its receipt, and cannot store this copy.
+      return await append(withExpectedOffset(batch, Number.MAX_SAFE_INTEGER)).catch((refusal: unknown) => {
+        throw refusal instanceof SynodError && refusal.code === 'offset-mismatch' ? error : refusal
+      })
+    }
+  } finally {
+    watches.close(batch)
+  }
+  throw new SynodError('overloaded', 'The condition could not be checked in time; nothing was stored.', {
+    hint: 'Retry. If this repeats, other writers keep changing the key, or the partition is slow.',
+    retryAfterMs: 200,
+  })
+}
+
+async function firstUnmet(
+  index: KeyIndex,
+  conditions: readonly KeyCondition[],
+  keys: readonly Buffer[],
+): Promise<SynodError | undefined> {
+  const records = await latestRecords(index, keys)
+  for (const [at, { expected }] of conditions.entries()) {
+    const record = records[at]
+    const keyOffset = record === undefined || isTombstoneRecord(record.bytes) ? NO_VALUE : record.offset
+    // A writer that has read a key's history up to a tombstone may name the offset of that.
+    const holds = expected === 'any' ? keyOffset !== NO_VALUE : [keyOffset, record?.offset].includes(expected)
+    if (!holds) return keyChanged(keys[at]!, keyOffset)
+  }
+  return undefined
+}
+
+function keyChanged(key: Buffer, keyOffset: number): SynodError {
+  const name = key.toString(isUtf8(key) ? 'utf8' : 'base64').slice(0, 80)
+  const state = keyOffset === NO_VALUE ? 'has no value' : `has its latest value at offset ${keyOffset}`
+  return new SynodError('key-changed', `The key '${name}' ${state}; nothing was stored.`, {
+    facts: { keyOffset },
+  })
+}

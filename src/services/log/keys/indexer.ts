@@ -1,0 +1,277 @@
+import { SynodError } from '../../../base/errors.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { WorkQueue } from '../../../base/pools/work-queue.ts'
+import type { Timer } from '../../../base/time/clock.ts'
+import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
+import type { Node } from '../../../replication/node.ts'
+import type { WriteOperation } from '../../../replication/storage/key-value.ts'
+import { keyHash, type KeyHash } from '../port/key-hash.ts'
+import type { Partition } from '../replica/partition.ts'
+import { extend, fitsLog, isStale, newHead } from './generations.ts'
+import { KeyDatabase } from './key-database.ts'
+import { KeyIndex, type IndexHost } from './key-index.ts'
+import { putHead, type Head } from './rows.ts'
+
+/** New records wait this long for their rows, so that one write covers many. */
+const DELAY_MS = 20
+/** After a failed read, on a full disk, and after the database was discarded. */
+const RETRY_MS = 1_000
+/** The size of one write. It may be exceeded by one read of the log. */
+const ROWS_MAX = 8_000
+const READS_MAX = 16
+const VERIFY_EVERY_MS = 6 * 3_600_000
+const FLUSH_TIMEOUT_MS = 10_000
+
+/** The heads that an index gets when a write has succeeded. */
+interface Progress {
+  readonly index: KeyIndex
+  readonly epoch: number
+  readonly serving: Head
+  readonly next: Head | undefined
+  /** The log has records that these heads do not cover, and that did not arrive just now. */
+  readonly isBehind: boolean
+}
+
+type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata'>
+
+/** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while they are. */
+export class Indexer implements IndexHost {
+  readonly diskReads: WorkQueue
+  database: KeyDatabase | undefined
+  readonly #node: IndexerNode
+  readonly #disk: { readonly refusesWrites: boolean }
+  readonly #indexes = new Set<KeyIndex>()
+  /** In the order of their turns. */
+  readonly #due = new Set<KeyIndex>()
+  #verification: { readonly steps: AsyncGenerator<void, void>; readonly database: KeyDatabase } | undefined
+  #verifyAtMs: number
+  #timer: Timer | undefined
+  #isRunning = false
+  /** The files may hold generations that no replica will claim. */
+  #mayHaveOrphans = false
+  #mustDestroy = false
+  #isStopped = false
+
+  constructor(node: IndexerNode, diskReads: WorkQueue, disk: { readonly refusesWrites: boolean }) {
+    this.#node = node
+    this.diskReads = diskReads
+    this.#disk = disk
+    this.#verifyAtMs = node.clock.nowMs() + VERIFY_EVERY_MS
+  }
+
+  /** Gives the partition an index, or takes it away, as the settings of its topic demand. */
+  configure(partition: Partition, config: TopicConfig): void {
+    if (!hasKeyIndex(config)) return partition.keys?.stop()
+    if (partition.keys?.isStopped === false) return
+    const found = this.#node.metadata.partition(partition.group)
+    // The metadata is ahead of its events, and the topic is deleted already.
+    if (found === undefined) return
+    const placement = {
+      partition: found.placement.partition,
+      partitionCount: found.topic.partitions.length,
+      partitioner: config.partitioner,
+    }
+    const index = new KeyIndex(partition, placement, this)
+    partition.keys = index
+    this.#indexes.add(index)
+    this.wake(index)
+  }
+
+  /** All replicas are open. What no index claims belongs to a topic that was deleted or changed while the broker was down. */
+  async removeOrphans(): Promise<void> {
+    this.#mayHaveOrphans = (await this.#node.store.keyDatabase?.exists().catch(() => false)) === true
+    if (this.#mayHaveOrphans) this.#schedule(DELAY_MS)
+  }
+
+  /** Call this before the replicas stop, so that their rows are kept. */
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  hash(key: Buffer): KeyHash {
+    return keyHash(this.#node.store.identity.clusterId, key)
+  }
+
+  wake(index: KeyIndex): void {
+    if (index.isStopped) return
+    this.#due.add(index)
+    this.#schedule(DELAY_MS)
+  }
+
+  forget(index: KeyIndex): void {
+    const { database } = this
+    for (const head of [index.serving, index.next, this.#takeStored(index)]) if (head) database?.drop(head)
+    index.serving = index.next = undefined
+    index.epoch++
+    if (index.isStopped) for (const indexes of [this.#indexes, this.#due]) indexes.delete(index)
+    this.#schedule(DELAY_MS)
+  }
+
+  discard(database: KeyDatabase | undefined, reason: unknown): void {
+    if (this.#isStopped || database !== this.database) return
+    const cause = reason instanceof Error ? reason.message : String(reason)
+    this.#node.logger.warn({ cause }, 'The key index cannot be trusted. It is built again from the records.')
+    this.database = undefined
+    this.#mustDestroy = true
+    for (const index of this.#indexes) {
+      this.forget(index)
+      this.wake(index)
+    }
+  }
+
+  #takeStored({ partition: { group } }: KeyIndex): Head | undefined {
+    const stored = this.database?.unclaimed.get(group)
+    this.database?.unclaimed.delete(group)
+    return stored
+  }
+
+  #schedule(delayMs: number): void {
+    if (this.#isRunning || this.#isStopped) return
+    this.#timer ??= this.#node.clock.later(() => void this.#run(), delayMs)
+  }
+
+  async #run(): Promise<void> {
+    this.#timer = undefined
+    this.#isRunning = true
+    let delayMs = RETRY_MS
+    try {
+      delayMs = await this.#step()
+    } catch (error) {
+      this.discard(this.database, error)
+    }
+    this.#isRunning = false
+    const hasChores = this.database?.hasGarbage === true || this.#verification !== undefined
+    if (hasChores || this.#due.size > 0 || this.#mayHaveOrphans || this.#mustDestroy) this.#schedule(delayMs)
+  }
+
+  /** Returns the time until the next step. It throws only errors of the database. */
+  async #step(): Promise<number> {
+    const files = this.#node.store.keyDatabase
+    invariant(files !== undefined, 'A store whose topics have a key index has a database for it.')
+    if (this.#mustDestroy || (this.database === undefined && this.#indexes.size === 0)) {
+      await files.destroy()
+      this.#mustDestroy = this.#mayHaveOrphans = false
+      return 0
+    }
+    // LevelDB loses writes on a full disk.
+    if (this.#disk.refusesWrites) return RETRY_MS
+    const database = (this.database ??= await KeyDatabase.open(files))
+    if (this.#mayHaveOrphans) this.#dropOrphans(database)
+    const delayMs = await this.#index(database)
+    if (database !== this.database) return RETRY_MS
+    await database.sweep()
+    await this.#verify(database)
+    return database.hasGarbage ? 0 : delayMs
+  }
+
+  #dropOrphans(database: KeyDatabase): void {
+    const groups = new Set<number>(Array.from(this.#indexes, ({ partition }) => partition.group))
+    for (const [group, head] of database.unclaimed)
+      if (!groups.has(group) && database.unclaimed.delete(group)) database.drop(head)
+    this.#mayHaveOrphans = false
+  }
+
+  /** Writes the next rows of the indexes whose turn it is. */
+  async #index(database: KeyDatabase): Promise<number> {
+    const rows: WriteOperation[] = []
+    const written: Progress[] = []
+    const failed: KeyIndex[] = []
+    const isFull = () => rows.length >= ROWS_MAX || database !== this.database
+    for (const index of [...this.#due].slice(0, ROWS_MAX)) {
+      if (isFull()) break
+      if (!this.#due.delete(index)) continue
+      const [epoch, rowCount] = [index.epoch, rows.length]
+      const progress = await this.#advance(index, database, rows).catch((error: unknown) => {
+        if (!(error instanceof SynodError))
+          this.#node.logger.debug({ error }, 'The key index cannot read its log.')
+        failed.push(index)
+      })
+      if (progress === undefined || index.epoch !== epoch) rows.length = rowCount
+      else written.push(progress)
+    }
+    const isBehind = written.some((progress) => progress.isBehind) || rows.length >= ROWS_MAX
+    if (written.length > 0 && database === this.database) await database.write(rows)
+    for (const progress of written) this.#adopt(progress, database)
+    for (const index of failed) this.wake(index)
+    if (isBehind) return 0
+    return written.length === 0 && failed.length > 0 ? RETRY_MS : DELAY_MS
+  }
+
+  /** Adds rows and heads to `rows`. Errors: those of the replica. */
+  async #advance(
+    index: KeyIndex,
+    database: KeyDatabase,
+    rows: WriteOperation[],
+  ): Promise<Progress | undefined> {
+    const { clock, store } = this.#node
+    const { epoch, partition } = index
+    if (index.serving === undefined) {
+      const stored = this.#takeStored(index)
+      const isUsable = stored !== undefined && (await fitsLog(stored, index, store)) && index.epoch === epoch
+      if (stored !== undefined && !isUsable) database.drop(stored)
+      if (index.epoch !== epoch) return undefined
+      index.serving = isUsable ? stored : newHead(index, database.newGeneration(), true)
+    }
+    if (isStale(index.serving, index)) index.next ??= newHead(index, database.newGeneration(), false)
+    const heads = index.next === undefined ? [index.serving] : [index.serving, index.next]
+    const { slot, chain, nextOffset: untilOffset } = partition.replica.position
+    // A head must name an entry that survives a crash, or `fitsLog` would demand a rebuild.
+    const error = () => index.behind()
+    await partition.replica.flushed({ clock, ms: FLUSH_TIMEOUT_MS, error })
+    const target = { untilOffset, rows, hash: (key: Buffer) => this.hash(key) }
+    for (const [at, first] of heads.entries()) {
+      let head = await extend(first, index, target)
+      for (
+        let count = 1;
+        count < READS_MAX && head.untilOffset < untilOffset && rows.length < ROWS_MAX;
+        count++
+      ) {
+        await new Promise<void>((resume) => clock.soon(resume))
+        head = await extend(head, index, target)
+      }
+      // After a restart, the replica may not have applied all that the generation covers.
+      heads[at] = slot > head.slot ? { ...head, slot, chain } : head
+    }
+    const isBehind = heads.some((head) => head.untilOffset < untilOffset)
+    const [serving, next] = heads as [Head, Head?]
+    const isReplaced = next !== undefined && next.untilOffset >= serving.untilOffset
+    const after = isReplaced ? { serving: { ...next, isServing: true }, next: undefined } : { serving, next }
+    for (const head of [after.serving, after.next]) if (head) rows.push(putHead(head))
+    return { index, epoch, isBehind, ...after }
+  }
+
+  #adopt({ index, epoch, serving, next, isBehind }: Progress, database: KeyDatabase): void {
+    // `forget` has dropped the generations, and the sweep will find the new rows too.
+    if (index.epoch !== epoch) return
+    if (index.serving!.generation !== serving.generation) database.drop(index.serving!)
+    index.serving = serving
+    index.next = next
+    if (isBehind || next !== undefined || isStale(serving, index)) this.wake(index)
+  }
+
+  /** LevelDB does not notice a bit that flips in a table, so a broker whose indexes change reads all rows from time to time. */
+  async #verify(database: KeyDatabase): Promise<void> {
+    const nowMs = this.#node.clock.nowMs()
+    if (nowMs >= this.#verifyAtMs) {
+      this.#verifyAtMs = nowMs + VERIFY_EVERY_MS
+      this.#verification ??= { database, steps: verifyAll([...this.#indexes], database) }
+    }
+    const running = this.#verification
+    this.#verification = undefined
+    if (running?.database === database && (await running.steps.next()).done !== true)
+      this.#verification = running
+  }
+}
+
+/** Each step runs between two writes, so a generation that serves before the step has all its rows during it. */
+async function* verifyAll(indexes: readonly KeyIndex[], database: KeyDatabase): AsyncGenerator<void, void> {
+  for (const index of indexes) {
+    const head = index.serving
+    if (head === undefined) continue
+    for await (const _ of database.verify(head)) {
+      yield
+      if (index.serving?.generation !== head.generation) break
+    }
+  }
+}

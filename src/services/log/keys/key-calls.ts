@@ -1,0 +1,111 @@
+import { z } from 'zod'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { Registry } from '../../../replication/hosting/registry.ts'
+import type { CallTable } from '../../../replication/routing/call-table.ts'
+import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
+import type { TableBounds, TablePart } from '../port/keys.ts'
+import type { AppendReceipt, Freshness } from '../port/log.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import { diskFull, freshEnough, mapDamage } from '../record-calls.ts'
+import { batchBody, committedBatch, sparseBatch } from '../records/committed-batch.ts'
+import { peekBatch } from '../records/record-batch.ts'
+import { Partition } from '../replica/partition.ts'
+import { appendIf, type ConditionalAppend } from './conditional-append.ts'
+import { indexBehind, KeyIndex } from './key-index.ts'
+import { hasStrays, latestRecords, tablePart } from './lookups.ts'
+
+export interface KeyReadCall {
+  readonly freshness: Freshness | undefined
+  /** A follower may serve the call too. */
+  readonly isAnyReplica: boolean
+  readonly holder: Holder | undefined
+}
+
+const APPEND_OPTIONS = z.tuple([
+  z.enum(['majority', 'all']),
+  z.number(),
+  z.array(z.tuple([z.base64(), z.union([z.int(), z.literal('any')])])),
+])
+const APPEND_IF: Codec<ConditionalAppend> = {
+  encode: ({ acks, timeoutMs, conditions, batch }) => [
+    [acks, timeoutMs, conditions.map(({ key, expected }) => [Buffer.from(key).toString('base64'), expected])],
+    batch,
+  ],
+  decode(options, batch) {
+    const [acks, timeoutMs, pairs] = APPEND_OPTIONS.parse(options)
+    const conditions = pairs.map(([key, expected]) => ({ key: Buffer.from(key, 'base64'), expected }))
+    return { batch, acks, timeoutMs, conditions }
+  },
+}
+
+/** A reply with at most one batch, which travels in its stored form. */
+function batchReply<Reply extends { readonly batch: CommittedBatch | undefined }>(): Codec<Reply> {
+  return {
+    encode: ({ batch, ...rest }) =>
+      batch === undefined ? [[rest]] : [[rest, batch.baseOffset], batchBody(batch)],
+    decode(head, bytes) {
+      const [rest, baseOffset] = head as [Reply, number?]
+      return { ...rest, batch: baseOffset === undefined ? undefined : committedBatch(bytes, baseOffset) }
+    },
+  }
+}
+
+/** The calls that a replica with a key index serves. Such a topic exists only from feature level 3 on. */
+export function defineKeyCalls(
+  calls: CallTable,
+  { registry, clock }: { readonly registry: Registry; readonly clock: Timers },
+  disk: { readonly refusesWrites: boolean },
+) {
+  const what = 'The records of a key cannot be read'
+  return {
+    appendIf: calls.define({
+      name: 'append-if',
+      request: APPEND_IF,
+      reply: jsonCodec<AppendReceipt>(),
+      effect: ({ batch }) => (peekBatch(batch).idempotency === undefined ? 'not-idempotent' : 'idempotent'),
+      isOrdered: true,
+      run(request, { group, timeoutMs }) {
+        const index = indexOf(registry.leading(group, Partition))
+        if (disk.refusesWrites) throw diskFull()
+        const own = { batch: Buffer.from(request.batch), timeoutMs: Math.min(request.timeoutMs, timeoutMs) }
+        return mapDamage(appendIf(index, { ...request, ...own }, clock), what)
+      },
+    }),
+    latest: calls.define({
+      name: 'key-latest',
+      request: jsonCodec<KeyReadCall & { readonly keyBase64: string }>(),
+      reply: batchReply<{ readonly batch: CommittedBatch | undefined }>(),
+      effect: () => 'read-only',
+      async run(request, { group }) {
+        const index = indexOf(await freshEnough(registry, group, 0, request))
+        const key = Buffer.from(request.keyBase64, 'base64')
+        const [record] = await mapDamage(latestRecords(index, [key], request.holder), what)
+        return { batch: record && sparseBatch([record]) }
+      },
+    }),
+    table: calls.define({
+      name: 'key-table',
+      request: jsonCodec<KeyReadCall & TableBounds>(),
+      reply: batchReply<TablePart>(),
+      effect: () => 'read-only',
+      async run(request, { group }) {
+        const index = indexOf(await freshEnough(registry, group, request.untilOffset, request))
+        return mapDamage(tablePart(index, request, request.holder), what)
+      },
+    }),
+    hasStrays: calls.define({
+      name: 'key-strays',
+      request: jsonCodec<KeyReadCall>(),
+      reply: jsonCodec<boolean>(),
+      effect: () => 'read-only',
+      run: async (request, { group }) =>
+        mapDamage(hasStrays(indexOf(await freshEnough(registry, group, 0, request))), what),
+    }),
+  }
+}
+
+function indexOf({ keys }: Partition): KeyIndex {
+  if (keys instanceof KeyIndex && !keys.isStopped) return keys
+  throw indexBehind('The replica does not know yet that its topic has a key index.')
+}

@@ -1,0 +1,123 @@
+import {
+  scanPages,
+  type DerivedDatabase,
+  type KeyValue,
+  type Scan,
+  type WriteOperation,
+} from '../../../replication/storage/key-value.ts'
+import {
+  HEAD_ROWS,
+  headKey,
+  headOf,
+  putHead,
+  putKey,
+  recordOffsetOf,
+  rowsOfGeneration,
+  WRITE_ROWS,
+  writeKey,
+  writeNumberOf,
+  type Head,
+} from './rows.ts'
+
+/** Rows per step of a deletion or a verification. */
+const PAGE_ROWS = 2_000
+/** Compacting a range also flushes LevelDB's write buffer, which does not pay off for fewer rows. */
+const COMPACTED_ROWS_MIN = 10_000
+
+/** The open database of all key indexes of a broker. After any error, the caller must destroy it. Writes must not overlap. */
+export class KeyDatabase {
+  /** The generations that served when the broker stopped, by group, until a replica claims them. */
+  readonly unclaimed = new Map<number, Head>()
+  readonly #rows: KeyValue
+  /** Generations to delete, and the key from which their rows remain. */
+  readonly #garbage: { readonly head: Head; from?: Uint8Array }[] = []
+  #lastWrite: number
+  #lastGeneration = 0
+
+  private constructor(rows: KeyValue, lastWrite: number) {
+    this.#rows = rows
+    this.#lastWrite = lastWrite
+  }
+
+  /**
+   * Each write replaces the numbered row of the write before it. LevelDB can lose a write and keep later ones, and then two
+   * such rows remain. Writes that are lost at the end do no harm, because their heads are lost with them.
+   */
+  static async open(files: DerivedDatabase): Promise<KeyDatabase> {
+    const rows = await files.open()
+    const writes = await rows.scan({ ...WRITE_ROWS, countMax: 2 })
+    const heads: Head[] = []
+    for await (const page of scanPages(rows, { ...HEAD_ROWS, countMax: PAGE_ROWS }))
+      heads.push(...page.map(headOf))
+    if (writes.length > 1 || (writes.length === 0 && heads.length > 0))
+      throw new Error('The database has lost writes.')
+    if (writes.length === 0) {
+      await rows.batch([putKey(writeKey(0))], { sync: true })
+      // The first row must be in a table, or it could be lost together with the write that replaces it.
+      await rows.compact(WRITE_ROWS)
+    }
+    const database = new KeyDatabase(rows, writes[0] === undefined ? 0 : writeNumberOf(writes[0]))
+    for (const head of heads) {
+      database.#lastGeneration = head.generation
+      const superseded = head.isServing ? database.unclaimed.get(head.group) : head
+      if (superseded !== undefined) database.drop(superseded)
+      if (head.isServing) database.unclaimed.set(head.group, head)
+    }
+    return database
+  }
+
+  get hasGarbage(): boolean {
+    return this.#garbage.length > 0
+  }
+
+  newGeneration(): number {
+    return ++this.#lastGeneration
+  }
+
+  /** Atomic, and not synced. It adds to `operations`. */
+  write(operations: WriteOperation[]): Promise<void> {
+    operations.push({ type: 'del', key: writeKey(this.#lastWrite) }, putKey(writeKey(++this.#lastWrite)))
+    return this.#rows.batch(operations, { sync: false })
+  }
+
+  /** The offsets in a range of record rows. */
+  async offsets(scan: Scan): Promise<number[]> {
+    return (await this.#rows.scan(scan)).map(recordOffsetOf)
+  }
+
+  /** No reader may use the generation from now on. */
+  drop(head: Head): void {
+    this.#garbage.push({ head })
+  }
+
+  /** Deletes one page of garbage. */
+  async sweep(): Promise<void> {
+    const [first] = this.#garbage
+    if (first === undefined) return
+    const { head } = first
+    const range = rowsOfGeneration(head.generation)
+    const page = await this.#rows.scan({ ...range, from: first.from ?? range.from, countMax: PAGE_ROWS })
+    const isLast = page.length < PAGE_ROWS
+    await this.write([
+      ...page.map(({ key }) => ({ type: 'del', key }) as const),
+      // A restart must not serve what is left.
+      isLast ? { type: 'del', key: headKey(head.generation) } : putHead({ ...head, isServing: false }),
+    ])
+    if (!isLast) return void (first.from = page.at(-1)!.key)
+    this.#garbage.shift()
+    if (head.rowCount >= COMPACTED_ROWS_MIN) await this.#rows.compact(range)
+  }
+
+  /** Checks one page of rows in each step. Throws if a row is damaged or missing, so stop it when the generation is dropped. */
+  async *verify({ generation, untilOffset, rowCount }: Head): AsyncGenerator<void, void> {
+    let count = 0
+    for await (const page of scanPages(this.#rows, {
+      ...rowsOfGeneration(generation),
+      countMax: PAGE_ROWS,
+    })) {
+      for (const row of page) if (recordOffsetOf(row) < untilOffset) count++
+      yield
+    }
+    if (count !== rowCount) throw new Error(`A partition has ${count} rows instead of ${rowCount}.`)
+  }
+}

@@ -1,0 +1,140 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { WorkQueue } from '../../../base/pools/work-queue.ts'
+import type { Entry } from '../../../consensus/paxos/state.ts'
+import type { Waiting } from '../../../replication/replica/proposals.ts'
+import type { KeyHash } from '../port/key-hash.ts'
+import { wrongPartition } from '../port/keys.ts'
+import { hashPartition, type Partitioner } from '../port/partitioner.ts'
+import type { AppliedBatch } from '../records/record-machine.ts'
+import type { PartitionKeys } from '../replica/partition-keys.ts'
+import type { Partition } from '../replica/partition.ts'
+import { eachKey } from './batch-keys.ts'
+import type { KeyDatabase } from './key-database.ts'
+import { KeyWatches } from './key-watches.ts'
+import { rowsOfKey, type Head } from './rows.ts'
+
+/** What the indexes of a broker share. */
+export interface IndexHost {
+  /** Undefined until it is open. No index has a generation meanwhile. */
+  readonly database: KeyDatabase | undefined
+  readonly diskReads: WorkQueue
+  hash(key: Buffer): KeyHash
+  /** The index has work for the indexer. */
+  wake(index: KeyIndex): void
+  /** Deletes the generations of the index. */
+  forget(index: KeyIndex): void
+  /** The database cannot be trusted, so all indexes are built again. */
+  discard(database: KeyDatabase, reason: unknown): void
+}
+
+/** Which keys belong in a partition. It cannot change while the topic has an index. */
+export interface KeyPlacement {
+  readonly partition: number
+  readonly partitionCount: number
+  readonly partitioner: Partitioner
+}
+
+export interface Seek {
+  readonly fromOffset: number
+  readonly untilOffset: number
+  readonly countMax: number
+  readonly isOldestFirst?: boolean
+  readonly holder?: Holder | undefined
+}
+
+/** The key index of one replica. The indexer fills it, and `lookups.ts` reads it. */
+export class KeyIndex implements PartitionKeys {
+  readonly partition: Partition
+  readonly placement: KeyPlacement
+  readonly watches: KeyWatches
+  /** The generation that readers use. Undefined until the indexer has loaded or begun one. */
+  serving: Head | undefined
+  /** It replaces `serving` once it has caught up. */
+  next: Head | undefined
+  /** Counts the times that the generations were given up, so that the indexer notices it after a wait. */
+  epoch = 0
+  isStopped = false
+  readonly #host: IndexHost
+
+  constructor(partition: Partition, placement: KeyPlacement, host: IndexHost) {
+    // Conditional appends may still be queued from before the index was turned off.
+    this.watches = partition.keys instanceof KeyIndex ? partition.keys.watches : new KeyWatches()
+    this.partition = partition
+    this.placement = placement
+    this.#host = host
+  }
+
+  partitionOf(key: Buffer): number {
+    return hashPartition(this.placement.partitioner, key, this.placement.partitionCount)
+  }
+
+  /** The sender may not know yet that the topic has an index. */
+  checkPlacement(body: Uint8Array): void {
+    const { partition, partitionCount } = this.placement
+    if (partitionCount === 1 || this.isStopped) return
+    eachKey(body, (key) => {
+      if (this.partitionOf(key) !== partition) throw wrongPartition(partition, this.partitionOf(key))
+    })
+  }
+
+  admit(queue: readonly Waiting<AppliedBatch>[]): readonly Waiting<AppliedBatch>[] {
+    return this.watches.admit(queue, () => this.partition.replica.paxos.undecided)
+  }
+
+  applied(entry: Entry, result: AppliedBatch): void {
+    this.watches.applied(entry, result)
+    this.#host.wake(this)
+  }
+
+  /** After an unsafe recovery, the new log may have other records at the same offsets. */
+  wasReset(): void {
+    this.watches.outdateAll()
+    this.#host.forget(this)
+    this.#host.wake(this)
+  }
+
+  stop(): void {
+    if (this.isStopped) return
+    this.isStopped = true
+    this.#host.forget(this)
+  }
+
+  /**
+   * The offsets of a key's records in a generation, newest first. Some of these records may be gone. The result is valid only
+   * if the generation still serves afterwards. Errors: 'overloaded', 'key-index-behind'.
+   */
+  async seek({ generation }: Head, key: Buffer, seek: Seek): Promise<readonly number[]> {
+    const { fromOffset, untilOffset, countMax, isOldestFirst = false } = seek
+    if (fromOffset >= untilOffset) return []
+    const { database, diskReads } = this.#host
+    if (database === undefined) throw this.behind()
+    const { holder = { group: `partition:${this.partition.group}`, caller: '', isAdmin: false } } = seek
+    const range = rowsOfKey(generation, this.#host.hash(key), fromOffset, untilOffset)
+    return diskReads.run(holder, () =>
+      database.offsets({ ...range, countMax, reverse: isOldestFirst }).catch((error: unknown) => {
+        this.#host.discard(database, error)
+        throw this.behind()
+      }),
+    )
+  }
+
+  /** A row contradicts the log. Returns the error for the reader. */
+  distrust(reason: string): SynodError {
+    const { database } = this.#host
+    if (database !== undefined) this.#host.discard(database, reason)
+    return this.behind()
+  }
+
+  behind(): SynodError {
+    const { logStart, highWatermark } = this.partition
+    const missing = highWatermark - Math.max(logStart, this.serving?.untilOffset ?? 0)
+    return indexBehind(
+      `The key index of partition ${this.placement.partition} lacks ${Math.max(0, missing)} records.`,
+    )
+  }
+}
+
+export function indexBehind(detail: string): SynodError {
+  return new SynodError('key-index-behind', detail, { retryAfterMs: 500 })
+}

@@ -1,0 +1,135 @@
+import { hasCode, isLeaderless } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import { hasKeyIndex } from '../../../base/topic-settings.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Node } from '../../../replication/node.ts'
+import type { Call } from '../../../replication/routing/call.ts'
+import { READ_TIMEOUT_MS, standsInForLeader, type PartitionLog } from '../partition-log.ts'
+import { keyIndexRequired, type TablePart, type TableRequest, type ValueRequest } from '../port/keys.ts'
+import type { AppendReceipt, AppendRequest, Freshness } from '../port/log.ts'
+import type { CommittedBatch, TextOrBytes } from '../port/record.ts'
+import { neededEnd } from '../record-calls.ts'
+import { Partition } from '../replica/partition.ts'
+import { defineKeyCalls, type KeyReadCall } from './key-calls.ts'
+import { strayRecord } from './lookups.ts'
+
+/** Partitions that are asked at the same time whether they hold keys of other partitions. */
+const CONCURRENT_SURVEYS_MAX = 8
+const LINEARIZABLE = { consistency: 'linearizable' } as const
+
+interface Place {
+  readonly topic: Topic
+  readonly partition: number
+  readonly freshness?: Freshness | undefined
+  readonly holder?: Holder | undefined
+}
+
+/** The client side of the key index: chooses the replica for each lookup, and sends conditional appends to the leader. */
+export class KeyLog {
+  readonly #node: Pick<Node, 'registry' | 'router'>
+  readonly #log: PartitionLog
+  readonly #calls: ReturnType<typeof defineKeyCalls>
+  /** The partitions that hold keys of other partitions. Each change of a topic makes a new `config`. */
+  readonly #surveys = new WeakMap<Topic['config'], Promise<readonly number[]>>()
+
+  constructor(
+    node: Pick<Node, 'registry' | 'router' | 'clock'>,
+    log: PartitionLog,
+    disk: { readonly refusesWrites: boolean },
+  ) {
+    this.#node = node
+    this.#log = log
+    this.#calls = defineKeyCalls(node.router.calls, node, disk)
+  }
+
+  async get(request: ValueRequest): Promise<CommittedBatch | undefined> {
+    await this.#checkKeys(request, [request.key])
+    const batch = await this.#latest(request, request.key)
+    return batch?.records[0]!.form === 'tombstone' ? undefined : batch
+  }
+
+  async scan(request: TableRequest): Promise<TablePart> {
+    const { topic, fromOffset, untilOffset, selection, recordsMax, bytesMax } = request
+    if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
+    const bounds = { fromOffset, untilOffset, selection, recordsMax, bytesMax }
+    return this.#ask(request, this.#calls.table, bounds, untilOffset)
+  }
+
+  /** Like `Log.append`, for a request with conditions. */
+  async append(request: AppendRequest): Promise<AppendReceipt> {
+    const { conditions = [], acks } = request
+    await this.#checkKeys(
+      request,
+      conditions.map(({ key }) => key),
+    )
+    return this.#log.append(request, (batch, timeoutMs) => [
+      this.#calls.appendIf,
+      { batch, conditions, acks, timeoutMs },
+    ])
+  }
+
+  /** A topic that got its index later may have keys in other partitions than their own. Such a key has no latest value. */
+  async #checkKeys({ topic, partition: home, holder }: Place, keys: readonly TextOrBytes[]): Promise<void> {
+    if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
+    if (topic.partitions.length === 1 || topic.revision === 1) return
+    for (const partition of await this.#survey(topic))
+      for (const key of partition === home ? [] : keys) {
+        const stray = await this.#latest({ topic, partition, holder }, key)
+        if (stray !== undefined) throw strayRecord(partition, stray.baseOffset, home)
+      }
+  }
+
+  /** Its result stays true, because a leader that has answered refuses misplaced keys. */
+  #survey(topic: Topic): Promise<readonly number[]> {
+    let survey = this.#surveys.get(topic.config)
+    if (survey !== undefined) return survey
+    const found: number[] = []
+    const waiting = topic.partitions.keys()
+    const askAll = async () => {
+      for (const partition of waiting)
+        if (await this.#ask({ topic, partition, freshness: LINEARIZABLE }, this.#calls.hasStrays, {}))
+          found.push(partition)
+    }
+    survey = Promise.all(Array.from({ length: CONCURRENT_SURVEYS_MAX }, askAll)).then(() => found)
+    survey.catch(() => this.#surveys.delete(topic.config))
+    this.#surveys.set(topic.config, survey)
+    return survey
+  }
+
+  async #latest(place: Place, key: TextOrBytes): Promise<CommittedBatch | undefined> {
+    const keyBase64 = Buffer.from(key).toString('base64')
+    return (await this.#ask(place, this.#calls.latest, { keyBase64 })).batch
+  }
+
+  /** A replica that is not current may hold only the beginning of the log, so it never answers. */
+  async #ask<Request, Reply>(
+    { topic, partition, freshness, holder }: Place,
+    call: Call<Request & KeyReadCall, Reply>,
+    request: Request,
+    untilOffset = 0,
+  ): Promise<Reply> {
+    const { registry, router } = this.#node
+    const { group } = topic.partitions[partition]!
+    const asked = (isAnyReplica: boolean) => ({ ...request, freshness, holder, isAnyReplica })
+    const here = async () => call.run(asked(true), { group, timeoutMs: READ_TIMEOUT_MS })
+    const atLeader = () =>
+      this.#log.atLeader(topic, partition, call, asked(false), READ_TIMEOUT_MS, { holder })
+    const local = registry.get(group, Partition)
+    const mayServe = () =>
+      (freshness?.consistency ?? 'local') === 'local' &&
+      local?.isCurrent === true &&
+      local.highWatermark >= neededEnd(untilOffset, freshness)
+    if (mayServe() && standsInForLeader(local!, router))
+      return here().catch((error: unknown) => {
+        const isOwnFault = (['key-index-behind', 'replica-damaged', 'replica-behind'] as const).some((code) =>
+          hasCode(error, code),
+        )
+        if (!isOwnFault || local!.replica.isLeader) throw error
+        return atLeader()
+      })
+    return atLeader().catch((error: unknown) => {
+      if (!isLeaderless(error) || !mayServe()) throw error
+      return here()
+    })
+  }
+}

@@ -1,0 +1,103 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
+import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
+import { REFUSALS, type Waiting } from '../../../replication/replica/proposals.ts'
+import type { AppliedBatch } from '../records/record-machine.ts'
+import { eachKey, keyText } from './batch-keys.ts'
+
+/** The limit of concurrent conditional appends per partition. */
+const WATCHES_MAX = 10_000
+/** A proposal that was in the way may be refused, and is then never applied. */
+const RECHECK_MS = 100
+
+/** Rejects a proposal whose conditions must be checked again. It never leaves the leader. */
+export const CHECK_AGAIN = new SynodError('overloaded', 'A key changed while its condition was checked.')
+
+/** Lasts from before the lookup of a conditional append until its outcome. */
+export interface Watch {
+  readonly keys: readonly string[]
+  /** An entry that was applied since the lookup began may have changed one of the keys. */
+  isOutdated: boolean
+}
+
+type Queue = readonly Waiting<AppliedBatch>[]
+
+/** Lets a conditional append into the log only if nothing lies between its lookup and its slot that touches its keys. */
+export class KeyWatches {
+  readonly #byBody = new Map<Uint8Array, Watch>()
+  readonly #byKey = new Map<string, Set<Watch>>()
+  /** An undecided entry is looked at in every turn until it is applied. */
+  readonly #keysOfBodies = new WeakMap<Uint8Array, readonly string[]>()
+  readonly #waiters = new Waiters<'applied'>()
+
+  /** `body` is the object that will be proposed. Errors: 'overloaded'. */
+  open(body: Uint8Array, keys: readonly Buffer[]): Watch {
+    if (this.#byBody.size >= WATCHES_MAX) throw REFUSALS.full()
+    const watch = { keys: keys.map(keyText), isOutdated: false }
+    this.#byBody.set(body, watch)
+    for (const key of watch.keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Watch>()).add(watch))
+    return watch
+  }
+
+  close(body: Uint8Array): void {
+    const watch = this.#byBody.get(body)!
+    this.#byBody.delete(body)
+    for (const key of watch.keys) {
+      const watches = this.#byKey.get(key)
+      watches?.delete(watch)
+      if (watches?.size === 0) this.#byKey.delete(key)
+    }
+  }
+
+  applied(entry: Entry, result: AppliedBatch): void {
+    if (this.#byBody.size === 0) return
+    // Trims and compaction remove values.
+    if (result.kind === 'control') this.outdateAll()
+    else if (result.kind === 'appended')
+      for (const key of this.#keysOf(entry.body))
+        for (const watch of this.#byKey.get(key) ?? []) watch.isOutdated = true
+    this.#waiters.wake('applied')
+  }
+
+  outdateAll(): void {
+    for (const watch of this.#byBody.values()) watch.isOutdated = true
+  }
+
+  nextApplied(clock: Timers): Promise<void> {
+    return this.#waiters.next('applied', RECHECK_MS, clock)
+  }
+
+  /**
+   * The queue gets the slots right after `undecided`, which are the entries of any leader that are not applied yet. Paxos chooses
+   * an entry only behind the log that its leader had, so what holds now still holds when the entry is applied.
+   */
+  admit(queue: Queue, undecided: () => readonly Entry[] | undefined): Queue {
+    if (this.#byBody.size === 0 || !queue.some(({ body }) => this.#byBody.has(body))) return queue
+    const entries = undecided()
+    const touched = new Set<string>()
+    const note = ({ kind, body }: Pick<Entry, 'kind' | 'body'>) => {
+      if (kind !== ENTRY_KIND.DATA) return
+      for (const key of this.#keysOf(body)) if (this.#byKey.has(key)) touched.add(key)
+    }
+    entries?.forEach(note)
+    return queue.filter((waiting) => {
+      const watch = this.#byBody.get(waiting.body)
+      const mayGo =
+        watch === undefined ||
+        (entries !== undefined && !watch.isOutdated && !watch.keys.some((key) => touched.has(key)))
+      if (mayGo) note(waiting)
+      else waiting.reject(CHECK_AGAIN)
+      return mayGo
+    })
+  }
+
+  #keysOf(body: Uint8Array): readonly string[] {
+    const known = this.#keysOfBodies.get(body)
+    if (known !== undefined) return known
+    const keys: string[] = []
+    eachKey(body, (key) => keys.push(keyText(key)))
+    this.#keysOfBodies.set(body, keys)
+    return keys
+  }
+}

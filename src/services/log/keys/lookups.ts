@@ -1,0 +1,208 @@
+import { hasCode, SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { TableBounds, TablePart } from '../port/keys.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import { matcherOf } from '../port/selection.ts'
+import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
+import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
+import { eachKey, keyText } from './batch-keys.ts'
+import type { KeyIndex } from './key-index.ts'
+import type { Head } from './rows.ts'
+
+/** How much of the log a lookup reads because the index does not cover it yet. */
+const UNCOVERED = { recordsMax: 20_000, bytesMax: 16 * 1024 * 1024 }
+/** What one part of a table looks at. */
+const TABLE_SCAN = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
+/** Seeks that one lookup has in the queue of the disk. */
+const CONCURRENT_SEEKS_MAX = 4
+const ATTEMPTS_MAX = 4
+
+/**
+ * The latest record of each key, which may be a tombstone. It includes all that the replica had applied at the call.
+ * Errors: 'key-index-behind', 'overloaded', and those of `Partition.read`.
+ */
+export function latestRecords(
+  index: KeyIndex,
+  keys: readonly Buffer[],
+  holder?: Holder,
+): Promise<(EncodedRecord | undefined)[]> {
+  return look(index, holder, async (view) => {
+    const offsets = await view.lastOffsets(keys, index.partition.highWatermark)
+    const records: (EncodedRecord | undefined)[] = []
+    for (const [at, offset] of offsets.entries())
+      records.push(offset === undefined ? undefined : await view.recordAt(offset, keys[at]!))
+    return records
+  })
+}
+
+/** Whether the partition may hold a key that belongs in another one. Errors: as `latestRecords`. */
+export function hasStrays(index: KeyIndex): Promise<boolean> {
+  return look(index, undefined, async (view) => {
+    let isFound = index.serving?.hasStrays === true
+    await view.eachUncovered(index.partition.highWatermark, (key) => {
+      isFound ||= index.partitionOf(key) !== index.placement.partition
+    })
+    return isFound
+  })
+}
+
+/** Reads the log in order, and keeps each record that the index shows as the last of its key. Errors: as `latestRecords`. */
+export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder): Promise<TablePart> {
+  const { untilOffset, selection, recordsMax, bytesMax } = bounds
+  const matcher = selection && matcherOf(selection)
+  return look(index, holder, async (view) => {
+    const fromOffset = Math.max(bounds.fromOffset, index.partition.logStart)
+    if (fromOffset >= untilOffset) return { batch: undefined, nextOffset: untilOffset, scannedBytes: 0 }
+    const read = await view.read(fromOffset, TABLE_SCAN)
+    let nextOffset = Math.min(read.nextOffset, untilOffset)
+    let byteCount = 0
+    // A key that repeats within the part needs only one seek. The map is in the order of the offsets.
+    const candidates = new Map<string, EncodedRecord>()
+    for (const record of read.batches.flatMap(encodedRecords)) {
+      const key = keyOfRecord(record.bytes)
+      if (record.offset < fromOffset || key === undefined || matcher?.matchesKey(key) === false) continue
+      if (record.offset >= untilOffset || candidates.size >= recordsMax || byteCount >= bytesMax) {
+        nextOffset = Math.min(record.offset, untilOffset)
+        break
+      }
+      const home = index.partitionOf(key)
+      if (home !== index.placement.partition)
+        throw strayRecord(index.placement.partition, record.offset, home)
+      const text = keyText(key)
+      byteCount -= candidates.get(text)?.bytes.length ?? 0
+      candidates.delete(text)
+      if (isTombstoneRecord(record.bytes)) continue
+      candidates.set(text, record)
+      byteCount += record.bytes.length
+    }
+    const records = [...candidates.values()]
+    const last = await view.lastOffsets(
+      records.map(({ bytes }) => keyOfRecord(bytes)!),
+      untilOffset,
+    )
+    if (records.some(({ offset }, at) => (last[at] ?? -1) < offset)) view.contradicts('A record has no row.')
+    const values = records.filter(({ offset }, at) => last[at] === offset)
+    const batch = values.length === 0 ? undefined : sparseBatch(values)
+    return { batch, nextOffset, scannedBytes: bytesOf(read.batches) }
+  })
+}
+
+/** Starts again if records or rows were removed meanwhile: a key could seem to have no value just as it got a new one. */
+async function look<Result>(
+  index: KeyIndex,
+  holder: Holder | undefined,
+  lookup: (view: View) => Promise<Result>,
+): Promise<Result> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const view = new View(index, holder)
+    try {
+      const result = await lookup(view)
+      if (view.isValid) return result
+    } catch (error) {
+      if (!hasCode(error, 'offset-trimmed')) throw error
+    }
+  }
+  throw index.behind()
+}
+
+/** The index and the log as they are at one moment. */
+class View {
+  readonly #index: KeyIndex
+  readonly #holder: Holder | undefined
+  readonly #head: Head | undefined
+  readonly #logStart: number
+  readonly #version: string
+
+  constructor(index: KeyIndex, holder: Holder | undefined) {
+    this.#index = index
+    this.#holder = holder
+    this.#head = index.serving
+    this.#logStart = index.partition.logStart
+    this.#version = this.#currentVersion()
+  }
+
+  get isValid(): boolean {
+    return this.#version === this.#currentVersion()
+  }
+
+  #currentVersion(): string {
+    const { epoch, serving, partition } = this.#index
+    return `${epoch} ${this.#head && serving?.generation} ${partition.logStart} ${partition.compactionSlot}`
+  }
+
+  /** The offset of each key's last record below `untilOffset`. Compaction may have removed that record. */
+  async lastOffsets(keys: readonly Buffer[], untilOffset: number): Promise<(number | undefined)[]> {
+    if (keys.length === 0) return []
+    const texts = keys.map(keyText)
+    const recent = new Map<string, number | undefined>(texts.map((text) => [text, undefined]))
+    await this.eachUncovered(untilOffset, (key, offset) => {
+      const text = keyText(key)
+      if (recent.has(text)) recent.set(text, offset)
+    })
+    const offsets = texts.map((text) => recent.get(text))
+    const head = this.#head
+    if (head === undefined) return offsets
+    const seek = { fromOffset: this.#logStart, untilOffset, countMax: 1, holder: this.#holder }
+    const waiting = keys.entries()
+    const seekAll = async () => {
+      for (const [at, key] of waiting) offsets[at] ??= (await this.#index.seek(head, key, seek))[0]
+    }
+    await Promise.all(Array.from({ length: Math.min(keys.length, CONCURRENT_SEEKS_MAX) }, seekAll))
+    return offsets
+  }
+
+  /** Visits the keyed records below `untilOffset` that have no rows yet, in order. Errors: 'key-index-behind'. */
+  async eachUncovered(untilOffset: number, visit: (key: Buffer, offset: number) => void): Promise<void> {
+    let from = Math.max(this.#logStart, this.#head?.untilOffset ?? 0)
+    if (untilOffset - from > UNCOVERED.recordsMax) throw this.#index.behind()
+    for (let bytesMax = UNCOVERED.bytesMax; from < untilOffset;) {
+      if (bytesMax <= 0) throw this.#index.behind()
+      const { batches, nextOffset } = await this.read(from, { recordsMax: untilOffset - from, bytesMax })
+      for (const batch of batches)
+        eachKey(batchBody(batch), (key, at) => {
+          const offset = batch.offsetOf(at)
+          if (offset >= from && offset < untilOffset) visit(key, offset)
+        })
+      bytesMax -= bytesOf(batches)
+      from = nextOffset
+    }
+  }
+
+  /** Undefined if the record is gone. Compaction and erasure then have removed the older records of its key too. */
+  async recordAt(offset: number, key: Buffer): Promise<EncodedRecord | undefined> {
+    const [batch] = (await this.read(offset, { recordsMax: 1, bytesMax: 1 })).batches
+    const record = batch && encodedRecords(batch)[batch.indexAt(offset)]
+    if (record?.offset !== offset) return undefined
+    if (keyOfRecord(record.bytes)?.equals(key) !== true) this.contradicts('A row leads to another key.')
+    return record
+  }
+
+  /** In a view that is no longer valid, anything may seem wrong. */
+  contradicts(reason: string): void {
+    if (this.isValid) throw this.#index.distrust(reason)
+  }
+
+  /** For an offset below the high watermark. */
+  async read(fromOffset: number, limits: { readonly recordsMax: number; readonly bytesMax: number }) {
+    const bounds = { fromOffset, ...limits, waitMs: 0, signal: undefined, holder: this.#holder }
+    const read = await this.#index.partition.read(bounds)
+    // The replica was reset to a shorter log.
+    if (read.nextOffset <= fromOffset) throw this.#index.behind()
+    return read
+  }
+}
+
+function bytesOf(batches: readonly CommittedBatch[]): number {
+  return batches.reduce((sum, { byteLength }) => sum + byteLength, 0)
+}
+
+export function strayRecord(partition: number, offset: number, home: number): SynodError {
+  return new SynodError(
+    'key-misplaced',
+    `The record ${partition}@${offset} is older than the key index, and its key belongs in partition ${home}. Records of ` +
+      'two partitions have no order, so this key has no latest value.',
+    {
+      hint: `Trim partition ${partition} beyond that record, erase the key, or copy the records to a new topic with keyIndex.`,
+    },
+  )
+}
