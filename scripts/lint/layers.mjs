@@ -15,7 +15,7 @@ export const ORDER = {
     'routing',
   ],
   'src/services': ['log', 'access', 'metadata', 'groups', 'insight'],
-  'src/services/log': ['port', 'records', ['batches', 'retention'], 'replica', 'scan'],
+  'src/services/log': ['port', 'records', ['batches', 'retention'], 'compaction', 'replica', 'scan'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
   'src/api': ['service', 'http'],
   'src/cli': [

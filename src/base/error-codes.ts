@@ -181,6 +181,11 @@ export const ERRORS = {
       'With `Producer-Gaps`, this epoch has already sent other records with the same or a higher number.',
     hint: 'Resend the records, starting at `expectedSeq` (also in Producer-Expected-Seq).',
   }),
+  'key-required': permanent({
+    title: 'The record has no key',
+    cause: 'The topic is compacted: it keeps the latest record of each key, so every record needs one.',
+    hint: 'Give the record a key.',
+  }),
   'topic-closed': permanent({
     title: 'The topic is closed for writes',
     cause: 'The topic is closed. It can be read, but accepts no new records.',

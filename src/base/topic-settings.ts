@@ -4,6 +4,8 @@ import { Settings, type ConfigOf, type Setting } from './settings.ts'
 type TopicSetting = Exclude<Setting, { kind: 'name' }> & {
   /** The feature level that introduced the setting. Below it, only the default is accepted. */
   readonly level: FeatureLevel
+  /** The words that a later level added. */
+  readonly wordLevels?: Readonly<Record<string, FeatureLevel>>
 }
 
 const MIB = 1024 * 1024
@@ -40,7 +42,33 @@ export const TOPIC_SETTINGS = {
     level: 1,
     default: 'delete',
     words: ['delete', 'none', 'compact', 'compact-delete'],
+    wordLevels: { compact: 3, 'compact-delete': 3 },
     doc: '`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.',
+  },
+  compactAfterMs: {
+    kind: 'number',
+    level: 3,
+    default: 0,
+    min: 0,
+    max: UNBOUNDED,
+    doc: 'Compaction keeps all records that are younger than this.',
+  },
+  compactWithinMs: {
+    kind: 'number',
+    level: 3,
+    default: 24 * HOUR_MS,
+    min: 1_000,
+    max: UNBOUNDED,
+    nullMeans: 'only when the partition has doubled',
+    doc: 'The longest time that a record waits for compaction, after compactAfterMs.',
+  },
+  tombstoneMs: {
+    kind: 'number',
+    level: 3,
+    default: 24 * HOUR_MS,
+    min: 1_000,
+    max: UNBOUNDED,
+    doc: 'How long compaction keeps a tombstone at least, so that readers learn of it.',
   },
   onFull: {
     kind: 'word',

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/replication/hosting/stored-group.ts'
-import { Replays } from '../../src/services/log/retention/late-checkpoints.ts'
+import { OneAtATime } from '../../src/services/log/retention/late-checkpoints.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
 import { BatchSource } from '../../src/services/log/batches/batch-source.ts'
 import { NO_BALLOT, type Ballot } from '../../src/consensus/paxos/ballot.ts'
@@ -34,7 +34,10 @@ export class OnePartition {
     this.sent = sent
     this.failures = failures
     this.partition = new Partition({
-      replays: new Replays(),
+      replays: new OneAtATime(),
+      rounds: new OneAtATime(),
+      disk: { refusesWrites: false },
+      logger: { warn() {} },
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,

@@ -28,6 +28,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'request-timeout': 408,
   'topic-config-differs': 409,
   'sequence-gap': 409,
+  'key-required': 422,
   'topic-closed': 409,
   'key-index-required': 409,
   'key-misplaced': 409,

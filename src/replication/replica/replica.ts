@@ -76,6 +76,10 @@ export class Replica<Result> implements TurnTaker {
     return this.#applier.logBytes
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
   get isLeader(): boolean {
     return this.paxos.role === 'leader'
   }

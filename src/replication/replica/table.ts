@@ -37,6 +37,10 @@ export class Table<Key, Value> {
     return this.entries.get(key)
   }
 
+  values(): Iterable<Value> {
+    return this.entries.values()
+  }
+
   set(key: Key, value: Value): void {
     this.reindex?.(this.entries.get(key), value)
     this.entries.set(key, value)

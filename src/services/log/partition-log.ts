@@ -24,6 +24,7 @@ import type { Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
 import type { CommittedBatch } from './port/record.ts'
+import type { Erasure } from './compaction/round.ts'
 import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { scanFieldsOf } from './scan/scan.ts'
@@ -191,6 +192,15 @@ export class PartitionLog implements Log {
   /** Removes the records below `beforeOffset`, and resolves with the new start of the log. */
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
     return this.atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
+  }
+
+  /**
+   * Asks the leader to erase keys, and returns undefined while it works on that: call it again, also because a new leader starts over.
+   * The result is a slot. A replica holds none of the erased records, and none that were trimmed before, once its log begins after that
+   * slot, which happens by itself. It needs feature level 3.
+   */
+  async erase(topic: Topic, partition: number, erasure: Erasure): Promise<number | undefined> {
+    return (await this.#atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined
   }
 
   /**

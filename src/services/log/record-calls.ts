@@ -18,6 +18,7 @@ import { batchBody, committedBatch } from './records/committed-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
+import type { Erasure } from './compaction/round.ts'
 import { Partition } from './replica/partition.ts'
 import type { ScanRequest } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
@@ -123,6 +124,13 @@ export function defineRecordCalls(
       effect: () => 'read-only',
       run: async (request, { group }) =>
         offsetOf(await freshEnough(registry, group, 0, request), request.position),
+    }),
+    erase: calls.define({
+      name: 'erase',
+      request: jsonCodec<Erasure>(),
+      reply: jsonCodec<number | null>(),
+      effect: () => 'idempotent',
+      run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),
     trim: calls.define({
       name: 'trim',

@@ -34,7 +34,13 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
   const scanner = new Scanner(tools)
   const indexer = new Indexer(node, batches.loads, fullDisk)
-  const records = recordsKind({ batches, time, configureKeys: indexer.configure.bind(indexer) })
+  const records = recordsKind({
+    batches,
+    time,
+    configureKeys: indexer.configure.bind(indexer),
+    disk: fullDisk,
+    logger: node.logger,
+  })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })
 

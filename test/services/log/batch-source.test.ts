@@ -45,7 +45,7 @@ function open(bytesMax: number, pace?: LoadPace) {
     },
   })
   const partition = (id: number) => {
-    const owner = { group: groupId(id), logStart: 0, checkReadable() {} }
+    const owner = { group: groupId(id), appendedFrom: 0, checkReadable() {} }
     const batches = source.open(owner)
     const read = async (offset: number, limits = PIECE) =>
       (await batches.from(offset, limits)).map(({ baseOffset }) => baseOffset)
@@ -148,7 +148,7 @@ test('a reader of single records uses the newest batches, unless they are trimme
   a.batches.add(entryFor(0), 0)
   const at = () => source.batchAt(a.owner.group, 0, () => Promise.reject(new Error('trimmed')))
   assert.equal((await at()).baseOffset, 0)
-  a.owner.logStart = 1
+  a.owner.appendedFrom = 1
   await assert.rejects(at(), /trimmed/)
 })
 

@@ -40,6 +40,7 @@ type BrokerRule =
   | 'bounds'
   | 'answer'
   | 'revocation'
+  | 'compaction'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */
 export const GROUP_RULES = [

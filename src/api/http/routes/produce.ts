@@ -77,6 +77,7 @@ export const APPEND_CODES = [
   'producer-fenced',
   'too-many-partitions',
   'sequence-gap',
+  'key-required',
   'topic-closed',
   'offset-mismatch',
   'key-misplaced',

@@ -1,5 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
-import { hasKeyIndex } from '../../../base/topic-settings.ts'
+import { hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import {
   CONDITIONS_PER_BATCH_MAX,
@@ -178,11 +178,23 @@ export function allowsGaps({ idempotency }: AppendOptions): boolean {
   return idempotency?.kind === 'producer' && idempotency.gaps === true
 }
 
-/** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large'. */
+/** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large', 'key-required'. */
 export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, index?: number): void {
   const bytesMax = Math.min(caller.options.recordBytesMax, topic.config.recordBytesMax)
   const byteCount = draftBytes(draft)
   if (byteCount > bytesMax) throw recordTooLarge(byteCount, bytesMax, index)
+  if (draft.key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
+}
+
+function keyRequired({ name }: Topic, index: number | undefined): SynodError {
+  const pointer = index === undefined ? '' : ` /records/${index}`
+  return new SynodError(
+    'key-required',
+    `The record${pointer} has no key, but topic '${name}' is compacted.`,
+    {
+      hint: 'A compacted topic keeps the latest record of each key. Add ?key=… to the URL, or "key" to each record of a batch.',
+    },
+  )
 }
 
 function recordTooLarge(byteCount: number, bytesMax: number, index: number | undefined): SynodError {

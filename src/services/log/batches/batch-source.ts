@@ -31,8 +31,9 @@ type Batches = readonly CommittedBatch[]
 /** The replica whose batches a `ReplicaBatches` serves. */
 interface BatchOwner {
   readonly group: GroupId
-  readonly logStart: number
-  /** Throws if the replica has stopped, or has trimmed the offset. */
+  /** The batches that were appended below this offset are trimmed, or replaced by survivors. */
+  readonly appendedFrom: number
+  /** Throws if the replica has stopped, or the offset is below `appendedFrom`. */
   checkReadable(offset: number): void
 }
 
@@ -117,6 +118,7 @@ export class ReplicaBatches {
   readonly #shared: SharedParts
   /** It never serves pages from other brokers, because an unsafe recovery may have reused their offsets. */
   readonly #pageOwner = Symbol()
+  readonly #survivorOwner = Symbol()
   #tail: Tail
   /** The cache that holds `#tail`. */
   #cache: TailCache
@@ -157,6 +159,7 @@ export class ReplicaBatches {
   clear(): void {
     this.#cache.clear(this.#tail)
     this.#shared.pages.clear(this.#pageOwner)
+    this.#shared.pages.clear(this.#survivorOwner)
     this.#tail = this.#newTail()
   }
 
@@ -168,7 +171,7 @@ export class ReplicaBatches {
 
   /** The batch that holds `offset`, if it is in memory. */
   cached(offset: number): CommittedBatch | undefined {
-    if (offset < this.#owner.logStart) return undefined
+    if (offset < this.#owner.appendedFrom) return undefined
     return this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
   }
 
@@ -179,7 +182,7 @@ export class ReplicaBatches {
 
   /** Like `from`, or undefined if that needs the disk. */
   inMemory(offset: number, limits: ReadLimits): Batches | undefined {
-    if (offset < this.#owner.logStart) return undefined
+    if (offset < this.#owner.appendedFrom) return undefined
     const { recordsMax, bytesMax } = limits
     const newest = this.#tail.from(offset, recordsMax, bytesMax)
     if (newest !== undefined) return newest
@@ -192,6 +195,27 @@ export class ReplicaBatches {
     const last = older.at(-1)
     const newer = last && this.#tail.from(last.endOffset, recordsMax, bytesMax)
     return newer === undefined ? older : takeUpTo([...older, ...newer], 0, offset, recordsMax, bytesMax)
+  }
+
+  /** A batch of survivors, from memory or else from `load`. Batches of different rounds cover the same offsets. */
+  async survivors(
+    { slot: at, baseOffset }: { readonly slot: number; readonly baseOffset: number },
+    holder: ReadLimits['holder'],
+    load: () => Promise<CommittedBatch>,
+  ): Promise<CommittedBatch> {
+    const { loads, pages } = this.#shared
+    const cached = () => {
+      const batch = pages.find(this.#survivorOwner, baseOffset)
+      return batch?.slot === at ? batch : undefined
+    }
+    return (
+      cached() ??
+      loads.run(holder ?? this.#ownHolder(), async () => {
+        let batch = cached()
+        if (batch === undefined) pages.add(this.#survivorOwner, [(batch = await load())])
+        return batch
+      })
+    )
   }
 
   /** At least one location, from the one that holds a committed offset. */
@@ -208,7 +232,7 @@ export class ReplicaBatches {
   /** The locations that a search in the index would miss. */
   unindexedLocations(): readonly BatchLocation[] {
     return this.#tailLocations(
-      Math.max(this.#owner.logStart, this.#shared.store.indexedOffset(this.#owner.group)),
+      Math.max(this.#owner.appendedFrom, this.#shared.store.indexedOffset(this.#owner.group)),
     )
   }
 
@@ -229,10 +253,13 @@ export class ReplicaBatches {
   }
 
   /** Other brokers' reads take turns by partition. */
+  #ownHolder(): NonNullable<ReadLimits['holder']> {
+    return { group: `partition:${this.#owner.group}`, caller: '', isAdmin: false }
+  }
+
   #loadInTurn(offset: number, limits: ReadLimits): Promise<Batches> {
     const { loads, pages, pace } = this.#shared
-    const { holder = { group: `partition:${this.#owner.group}`, caller: '', isAdmin: false }, signal } =
-      limits
+    const { holder = this.#ownHolder(), signal } = limits
     const wasAborted = signal?.aborted
     return loads.run(holder, async () => {
       if (signal?.aborted !== wasAborted) return []

@@ -41,7 +41,7 @@ class DenseBatch implements CommittedBatch {
   }
 
   get idempotency(): Idempotency | undefined {
-    return peekBatch(this.body).idempotency
+    return peekBatch(this.body, true).idempotency
   }
 
   get records(): readonly StoredRecord[] {
@@ -118,7 +118,7 @@ export function recordsBetween(batch: CommittedBatch, from: number, end: number)
   const body = batchBody(batch)
   const [first, last] = [batch.indexAt(from), batch.indexAt(end)]
   const records: StoredRecord[] = []
-  eachRecord(body, peekBatch(body), (start, recordEnd, index) => {
+  eachRecord(body, peekBatch(body, true), (start, recordEnd, index) => {
     if (index < first || index >= last) return
     const [offset, appendedAtMs] = [batch.offsetOf(index), batch.appendedAtMsOf(index)]
     records.push(readStoredRecord(body, { start, end: recordEnd, offset, appendedAtMs }))
@@ -139,7 +139,7 @@ export function encodedRecords(batch: CommittedBatch, from = 0, until = Infinity
   const body = batchBody(batch)
   const [first, last] = [batch.indexAt(from), batch.indexAt(until)]
   const records: EncodedRecord[] = []
-  eachRecord(body, peekBatch(body), (start, end, index) => {
+  eachRecord(body, peekBatch(body, true), (start, end, index) => {
     if (index < first || index >= last) return
     const bytes = body.subarray(start, end)
     records.push({ offset: batch.offsetOf(index), appendedAtMs: batch.appendedAtMsOf(index), bytes })

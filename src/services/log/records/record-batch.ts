@@ -241,7 +241,7 @@ export function hasUnknownFlag(body: Uint8Array): boolean {
 }
 
 /** Decodes the header and checks that the record lengths fill the body exactly. Throws `MalformedBatchError`. */
-export function peekBatch(body: Uint8Array): BatchHeader {
+export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
   const bytes = asBuffer(body)
   requireForm(
     bytes.length >= BATCH_FIXED_BYTES && bytes.length <= BATCH_BYTES_MAX,
@@ -250,7 +250,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
   const flags = bytes[1]!
   requireForm(
-    flags === SPARSE || (!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH),
+    (mayBeSparse && flags === SPARSE) || (!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH),
     'A batch has invalid flags.',
   )
   requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')

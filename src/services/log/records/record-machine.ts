@@ -14,6 +14,8 @@ import {
 import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
 import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../../../replication/replica/state-machine.ts'
+import { decodeStep, isCompactionStep } from './compaction-steps.ts'
+import { Rounds } from './rounds.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
@@ -28,11 +30,12 @@ const NO_ROWS: readonly Row[] = []
 const SHOWN_ROW_KEY = Buffer.of(3)
 
 /**
- * The state machine of one partition. It assigns dense offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
+ * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
  * Its state depends only on the log. The records themselves stay in the log.
  */
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {
   readonly timeSteps = new TimeSteps()
+  readonly rounds = new Rounds()
   readonly #producers = new ProducerTable()
   readonly #keys: KeyTable
   #appliedSlot: Slot = NO_SLOT
@@ -98,6 +101,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   }
 
   #applyBatch(entry: Entry): AppliedBatch {
+    if (isCompactionStep(entry.body)) return this.#applyStep(entry)
     const batch = batchOf(entry)
     if (batch === undefined) return CONTROL
     const appendedAtMs = nextAppendTime(this.#lastAppendedAtMs, batch.appendedAtMs)
@@ -120,6 +124,16 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#nextOffset = baseOffset + recordCount
     this.#location = { slot, baseOffset, recordCount, appendedAtMs }
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
+  }
+
+  #applyStep({ slot, body }: Entry): AppliedBatch {
+    this.rounds.apply(decodeStep(body), {
+      slot,
+      below: this.#nextOffset,
+      lastAppendedAtMs: this.#lastAppendedAtMs,
+    })
+    this.#hasChanges = true
+    return CONTROL
   }
 
   #remember(
@@ -168,7 +182,12 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   takeRows(): readonly Row[] {
     if (!this.#hasChanges) return NO_ROWS
     this.#hasChanges = false
-    const rows = [...this.#producers.takeRows(), ...this.#keys.takeRows(), ...this.timeSteps.takeRows()]
+    const rows = [
+      ...this.#producers.takeRows(),
+      ...this.#keys.takeRows(),
+      ...this.timeSteps.takeRows(),
+      ...this.rounds.takeRows(),
+    ]
     if (this.#isShownFromChanged) rows.push(this.#shownRow())
     this.#isShownFromChanged = false
     return rows
@@ -176,7 +195,13 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
   allRows(): Iterable<Row> {
     const shown = this.#shownFrom > 0 ? [this.#shownRow()] : []
-    return each(this.#producers.allRows(), this.#keys.allRows(), shown, this.timeSteps.allRows())
+    return each(
+      this.#producers.allRows(),
+      this.#keys.allRows(),
+      shown,
+      this.timeSteps.allRows(),
+      ...this.rounds.allRows(),
+    )
   }
 
   #shownRow(): Row {
@@ -188,6 +213,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     invariant(this.#producers.size <= PRODUCERS_MAX, 'The stored producer table is within its bound.')
     this.#keys.restore(rows)
     this.timeSteps.restore(rows)
+    this.rounds.restore(rows)
     const shown = rows.find((row) => row.key[0] === SHOWN_ROW_KEY[0])?.value
     this.#shownFrom = shown === undefined ? 0 : fromBytes(u64, shown)
     this.#isShownFromChanged = false

@@ -1,29 +1,32 @@
 import { Waiters } from '../../../base/time/waiters.ts'
+import type { Logger } from '../../../base/observability/logger.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { AppendReceipt, ReadBounds, ReadResult } from '../port/log.ts'
-import type { CommittedBatch } from '../port/record.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
-import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 import { AllInSyncAcks, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
-import { offsetTrimmed, outOfRange } from '../../../replication/errors.ts'
-import { LateCheckpoints, Replays } from '../retention/late-checkpoints.ts'
 import type { PartitionKeys } from './partition-keys.ts'
 import { decide, readOffered } from '../records/duplicates.ts'
+import { outOfRange } from '../../../replication/errors.ts'
+import { LateCheckpoints, OneAtATime } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
 import { recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
-import type { BatchSource, ReadLimits, ReplicaBatches } from '../batches/batch-source.ts'
+import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
+import { Compactor } from '../compaction/compactor.ts'
+import type { Erasure } from '../compaction/round.ts'
+import { isCompactionStep } from '../records/compaction-steps.ts'
+import { CommittedRecords, type Found } from './committed-records.ts'
 import { Trimming } from '../retention/trimming.ts'
 
 /** Shared by all partitions of a broker. */
@@ -32,16 +35,22 @@ interface RecordResources {
   readonly time: RecordTime
   /** Called when a replica opens, and when the settings of its topic change. */
   readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
+  readonly disk: { readonly refusesWrites: boolean }
+  readonly logger: Pick<Logger, 'warn'>
 }
 
 type PartitionOptions = GroupStart &
-  RecordResources & { readonly config: TopicConfig; readonly replays: Replays }
+  RecordResources & {
+    readonly config: TopicConfig
+    readonly replays: OneAtATime
+    readonly rounds: OneAtATime
+  }
 
 /** The kind of all groups that hold users' records. */
 export function recordsKind(resources: RecordResources): GroupKind<Partition> {
-  const replays = new Replays()
+  const turns = { replays: new OneAtATime(), rounds: new OneAtATime() }
   return {
-    open: (start, config) => new Partition({ ...start, ...resources, config, replays }),
+    open: (start, config) => new Partition({ ...start, ...resources, ...turns, config }),
     replayMachine: (config) => new RecordMachine(config),
   }
 }
@@ -59,12 +68,15 @@ export class Partition implements HostedGroup {
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
   readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
+  readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
   readonly #lateCheckpoints: LateCheckpoints
+  readonly #compactor: Compactor
   readonly #ownLag: OwnLag
+  #config: TopicConfig
   #rates: RateHistory
   #stampedMs: number
   #notifiedHighWatermark: number
@@ -73,10 +85,17 @@ export class Partition implements HostedGroup {
   constructor(options: PartitionOptions) {
     this.group = options.group
     this.#self = options.self.broker
-    const { host, batches, time, config, applied, replays } = options
+    const { host, batches, time, config, applied, replays, rounds, disk, logger } = options
     this.#shared = { host, time, configureKeys: options.configureKeys }
-    this.#batches = batches.open(this)
-    this.#machine = new RecordMachine(config)
+    this.#config = config
+    const machine = (this.#machine = new RecordMachine(config))
+    this.#records = new CommittedRecords(this.group, batches, {
+      machine,
+      host,
+      time,
+      replica: () => this.replica,
+    })
+    this.#batches = this.#records.batches
     this.#machine.restore(options.rows, applied)
     this.#rates = new RateHistory(applied.lastAppendedAtMs)
     this.#stampedMs = applied.lastAppendedAtMs
@@ -100,11 +119,11 @@ export class Partition implements HostedGroup {
           this.keys?.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
-        dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs),
+        dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs, this.#compactor.dueMs),
       },
     })
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
-    const own = { replica: this.replica, machine: this.#machine }
+    const own = { replica: this.replica, machine }
     const search = {
       offsetAt: (timeMs: number) => this.offsetAt(timeMs),
       offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
@@ -117,6 +136,17 @@ export class Partition implements HostedGroup {
       newMachine: () => new RecordMachine(config),
       mayDrop: (last) => this.#trimming.mayDrop(last),
     })
+    this.#compactor = new Compactor({
+      ...own,
+      host,
+      time,
+      disk,
+      logger,
+      turns: rounds,
+      records: this.#records,
+      config: () => this.#config,
+      hide: (beforeOffset, timeoutMs) => this.#trimming.hide(beforeOffset, timeoutMs),
+    })
     options.configureKeys?.(this, config)
   }
 
@@ -126,7 +156,12 @@ export class Partition implements HostedGroup {
 
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
-    return Math.max(this.replica.paxos.logStart.offset, this.#machine.shownFrom)
+    return this.#records.logStart
+  }
+
+  /** It changes whenever a round of compaction may have removed records. 0 if there was none. */
+  get compactionSlot(): number {
+    return this.#machine.rounds.state.active.slot
   }
 
   /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */
@@ -147,6 +182,7 @@ export class Partition implements HostedGroup {
     this.#ownLag.configure(tuningOf(config))
     this.#trimming.configure(config)
     this.#shared.configureKeys?.(this, config)
+    this.#config = config
     this.replica.wake()
   }
 
@@ -188,66 +224,53 @@ export class Partition implements HostedGroup {
     return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
   }
 
-  /** Reads committed batches from the one that contains `fromOffset`. Waits up to `waitMs` for the first. */
+  /**
+   * Reads committed batches from the one with the first record at or after `fromOffset`. At the end of the log, it waits up to `waitMs`.
+   * Errors: 'offset-trimmed', 'replica-behind', those of the store, and the one with which the partition stopped.
+   */
   async read(bounds: ReadBounds): Promise<ReadResult> {
     const from = bounds.fromOffset
-    this.#checkNotTrimmed(from)
+    this.#records.check(from)
     this.#batches.expectReads()
     if (from >= this.highWatermark && bounds.waitMs > 0)
       await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
     // A live reader gets the batch that was just applied, without another wait.
-    const batches =
-      from >= this.highWatermark
-        ? []
-        : (this.#batches.inMemory(from, bounds) ??
-          (await this.#unlessStopped(() => this.#readBatches(from, bounds))))
-    const nextOffset = batches.at(-1)?.endOffset ?? from
+    const inMemory = from >= this.highWatermark ? [] : this.#batches.inMemory(from, bounds)
+    const { batches, nextOffset }: Found =
+      inMemory === undefined
+        ? await this.#records.find(from, bounds)
+        : { batches: inMemory, nextOffset: inMemory.at(-1)?.endOffset ?? from }
     const read = { batches, nextOffset, logStart: this.logStart, highWatermark: this.highWatermark }
     return this.isCurrent ? read : { ...read, isPartial: true }
   }
 
-  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
-  checkReadable(offset: number): void {
-    if (this.#stopError !== undefined) throw this.#stopError
-    this.#checkNotTrimmed(offset)
+  /** See `CommittedRecords.offsetAt`. */
+  offsetAt(timeMs: number): Promise<number> {
+    return this.#records.offsetAt(timeMs)
   }
 
-  /** The first offset appended at or after the time, or the high watermark. */
-  async offsetAt(timeMs: number): Promise<number> {
-    const { host, time } = this.#shared
-    const nowMs = time.nowMs()
-    const timeOf = (location: BatchLocation) => this.#timeOf(location, nowMs)
-    const end = this.highWatermark
-    // This comes first, because the cache may evict these batches during the search.
-    const newest = this.#batches.unindexedLocations().find((each) => timeOf(each) >= timeMs)
-    const location =
-      (await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))) ?? newest
-    return Math.max(this.logStart, Math.min(location?.baseOffset ?? end, this.highWatermark))
+  /** See `CommittedRecords.locations`. */
+  locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
+    return this.#records.locations(offset, countMax)
   }
 
-  /** The batches from the one that holds a committed offset, with times that never fall. */
-  async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
-    this.checkReadable(offset)
-    const locations = await this.#batches.locations(offset, countMax)
-    const nowMs = this.#shared.time.nowMs()
-    return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
-  }
-
-  #timeOf({ baseOffset, appendedAtMs }: BatchLocation, nowMs: number): number {
-    return this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
+  /** Leader only. See `PartitionLog.erase`. */
+  erase(erasure: Erasure): number | undefined {
+    return this.#compactor.erase(erasure)
   }
 
   /**
-   * Leader only. Hides records below `beforeOffset`, rounded down to a batch boundary, and returns the new log start.
+   * Leader only. Hides records below `beforeOffset`, rounded down to the start of an append, and returns the new log start.
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
     const bounds = { recordsMax: 1, bytesMax: 1 }
-    const [holding] = beforeOffset < this.highWatermark ? await this.#readBatches(beforeOffset, bounds) : []
-    await this.#trimming.hide(holding?.baseOffset ?? beforeOffset, timeoutMs)
+    const isInside = beforeOffset > this.#records.appendedFrom && beforeOffset < this.highWatermark
+    const [holding] = isInside ? (await this.#records.find(beforeOffset, bounds)).batches : []
+    await this.#trimming.hide(Math.min(beforeOffset, holding?.baseOffset ?? Infinity), timeoutMs)
     return this.logStart
   }
 
@@ -258,7 +281,7 @@ export class Partition implements HostedGroup {
     this.keys?.stop()
     this.#waiters.wakeThrough(Infinity)
     this.#allInSyncAcks.giveUp()
-    this.#batches.close()
+    this.#records.stop(error)
   }
 
   /**
@@ -266,42 +289,13 @@ export class Partition implements HostedGroup {
    * timestamp is current: a new leader accepts proposals only after its inherited entries are chosen.
    */
   #stamp(body: Uint8Array): void {
+    if (isCompactionStep(body)) return
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
       nextAppendTime(this.#stampedMs, nowMs),
       nextAppendTime(this.#machine.lastAppendedAtMs, nowMs),
     )
     setAppendedAt(body, this.#stampedMs)
-  }
-
-  /** If the partition stopped during the read, reports that instead of the missing data. */
-  async #unlessStopped<T>(read: () => Promise<T>): Promise<T> {
-    try {
-      return await read()
-    } catch (error) {
-      throw this.#stopError ?? error
-    }
-  }
-
-  /** Retries once if the log was trimmed during the read. */
-  async #retryIfTrimmed<T>(read: () => T | Promise<T>): Promise<T> {
-    try {
-      return await read()
-    } catch (error) {
-      if (!(error instanceof TrimmedSlotError)) throw error
-      return await read()
-    }
-  }
-
-  #readBatches(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
-    return this.#retryIfTrimmed(() => {
-      this.#checkNotTrimmed(from)
-      return this.#batches.from(from, limits)
-    })
-  }
-
-  #checkNotTrimmed(from: number): void {
-    if (from < this.logStart) throw offsetTrimmed(from, this.logStart)
   }
 
   #applied(entry: Entry, result: AppliedBatch): void {
@@ -317,6 +311,7 @@ export class Partition implements HostedGroup {
     this.#ownLag.observe()
     this.#trimming.turnEnded()
     this.#lateCheckpoints.turnEnded()
+    this.#compactor.turnEnded()
     const highWatermark = this.highWatermark
     if (highWatermark === this.#notifiedHighWatermark) return
     this.#notifiedHighWatermark = highWatermark

@@ -1,9 +1,15 @@
 import type { ClusterTime } from '../../../consensus/detector/cluster-time.ts'
+import { CLOCK_SETTLE_MS } from '../../../consensus/detector/steady-clock.ts'
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import type { Clock } from '../../../base/time/clock.ts'
 import type { TimeSteps } from '../records/time-steps.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
+
+/** The time until timestamps may prove an age of `ageMs`: the clock has then settled, or has itself run steadily for that long. */
+export function trustedInMs({ settlesInMs }: RecordTime, ageMs: number): number {
+  return settlesInMs - Math.max(0, CLOCK_SETTLE_MS - ageMs)
+}
 
 interface Checkpoints {
   readonly logStart: Checkpoint

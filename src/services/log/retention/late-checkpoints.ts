@@ -14,12 +14,12 @@ const STEP_BYTES = 256 * 1024 * 1024
 const PAGE_BYTES = 1024 * 1024
 const PAGE_SLOTS = 1_024
 
-/** A broker runs one replay at a time, because each holds a second copy of a state machine. */
-export class Replays {
+/** Runs the background work of a broker's partitions in turn. */
+export class OneAtATime {
   #last: Promise<unknown> = Promise.resolve()
 
-  inTurn(replay: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(replay)
+  run(work: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(work)
     this.#last = done.catch(() => undefined)
     return done
   }
@@ -29,7 +29,8 @@ interface Parts {
   readonly replica: Replica<AppliedBatch>
   readonly machine: RecordMachine
   readonly host: ReplicaHost
-  readonly replays: Replays
+  /** Each replay holds a second copy of a state machine. */
+  readonly replays: OneAtATime
   newMachine(): RecordMachine
   /** Whether no in-sync follower needs the entries up to this slot from this replica. */
   mayDrop(slot: number): boolean
@@ -37,7 +38,8 @@ interface Parts {
 
 /**
  * Frees trimmed records where no TRIM entry has left a checkpoint (docs/protocol-leaders.md#trimming). It replays the log from an
- * earlier checkpoint up to the first visible record, and starts the log there. Each replica does this on its own.
+ * earlier checkpoint up to the first visible record, or to the start of the last round of compaction, and starts the log there.
+ * Each replica does this on its own.
  */
 export class LateCheckpoints {
   readonly #parts: Parts
@@ -55,8 +57,8 @@ export class LateCheckpoints {
   }
 
   turnEnded(): void {
-    const { replica, machine, host } = this.#parts
-    if (this.#isRunning || replica.isMarking || machine.shownFrom <= replica.paxos.logStart.offset) {
+    const { replica, host } = this.#parts
+    if (this.#isRunning || replica.isMarking || !this.#hasSurplus) {
       this.dueMs = Infinity
       return
     }
@@ -65,12 +67,18 @@ export class LateCheckpoints {
     if (nowMs >= this.dueMs) void this.#run()
   }
 
+  get #hasSurplus(): boolean {
+    const { shownFrom, rounds } = this.#parts.machine
+    const { offset, slot: first } = this.#parts.replica.paxos.logStart
+    return offset < shownFrom || first <= rounds.state.freeThrough
+  }
+
   async #run(): Promise<void> {
     const { replica, host, replays } = this.#parts
     this.#isRunning = true
     this.dueMs = Infinity
     try {
-      await replays.inTurn(() => this.#step())
+      await replays.run(() => this.#step())
     } catch (error) {
       // A read fails if the log is trimmed, deleted or damaged. The store reports damage, and the next turn tries again.
       if (error instanceof InvariantError) host.fatal(error)
@@ -81,14 +89,16 @@ export class LateCheckpoints {
 
   async #step(): Promise<void> {
     const { replica, host } = this.#parts
-    const { shownFrom } = this.#parts.machine
+    const { shownFrom, rounds } = this.#parts.machine
+    const { freeThrough } = rounds.state
     const { checkpoints, logStart } = replica.paxos
-    if (this.#isStopped || shownFrom <= logStart.offset) return
+    if (this.#isStopped || !this.#hasSurplus) return
     // After a restart, checkpoints can lie above what has been applied.
-    const isBelow = (each: Checkpoint) => each.offset <= shownFrom && each.slot - 1 <= replica.appliedSlot
+    const isBelow = (each: Checkpoint) =>
+      (each.offset <= shownFrom || each.slot - 1 <= freeThrough) && each.slot - 1 <= replica.appliedSlot
     const base = checkpoints.findLast(isBelow) ?? logStart
     const machine = await this.#restore(base)
-    const end = machine && (await this.#replay(machine, base, shownFrom))
+    const end = machine && (await this.#replay(machine, base, shownFrom, freeThrough))
     if (machine === undefined || end === undefined || !this.#parts.mayDrop(end.slot - 1)) return
     const snapshot = { slot: end.slot, machine: end, rows: machine.allRows() }
     await new Promise<void>((resolve) =>
@@ -114,17 +124,28 @@ export class LateCheckpoints {
     return machine
   }
 
-  /** Applies the entries below `offset`, or one step of them. Undefined if they are not all on disk yet. */
-  async #replay(machine: RecordMachine, base: Checkpoint, offset: number): Promise<Checkpoint | undefined> {
+  /**
+   * Applies the entries through the slot `through`, and those below `offset` or one step of them. Undefined if they are not all on disk
+   * yet. A log never begins on the way to a round, because a replica that is reset there would take the older records for trimmed.
+   */
+  async #replay(
+    machine: RecordMachine,
+    base: Checkpoint,
+    offset: number,
+    through: number,
+  ): Promise<Checkpoint | undefined> {
     const { replica, host } = this.#parts
     let { chain, configuration, logBytes } = base
-    while (machine.nextOffset < offset && logBytes - base.logBytes < STEP_BYTES) {
+    while (
+      machine.appliedSlot < through ||
+      (machine.nextOffset < offset && logBytes - base.logBytes < STEP_BYTES)
+    ) {
       const from = slot(machine.appliedSlot + 1)
       const to = slot(Math.min(from + PAGE_SLOTS - 1, replica.appliedSlot))
       const page = this.#isStopped ? [] : await host.store.readEntries(replica.group, from, to, PAGE_BYTES)
       if (page.length === 0) return undefined
       for (const entry of page) {
-        if (machine.nextOffset >= offset) break
+        if (machine.nextOffset >= offset && machine.appliedSlot >= through) break
         machine.apply(entry)
         chain = entry.chain
         logBytes += entry.body.length
@@ -135,7 +156,7 @@ export class LateCheckpoints {
       machine.takeRows()
     }
     const { appliedSlot, nextOffset, lastAppendedAtMs } = machine
-    invariant(nextOffset <= offset, 'A trim ends between two batches.', offset)
+    invariant(nextOffset <= offset || appliedSlot <= through, 'A trim ends between two batches.', offset)
     const facts = { offset: nextOffset, lastAppendedAtMs, logBytes }
     return { ...facts, slot: slot(appliedSlot + 1), chain, configuration, partCount: 0 }
   }

@@ -19,6 +19,8 @@ export interface RetainedExtent {
   readonly shownFrom: number
   /** The approximate size of the state machine's rows. */
   readonly tableBytes: number
+  /** The bytes of the log that are copies from rounds of compaction. They do not count as retained here, so no trim takes too much. */
+  readonly copiedBytes?: number
 }
 
 /** Either propose a TRIM entry, which marks a checkpoint and may trim, or wait until `againAtMs`. */
@@ -40,7 +42,7 @@ export function nextRetentionStep(
   nowMs: number,
   reached: () => number,
 ): RetentionStep {
-  const bounds = boundsOf(rules, extent.tableBytes)
+  const bounds = boundsOf(rules, extent)
   const base = newestToDrop(bounds, extent, nowMs)
   // A replica without this checkpoint keeps its log longer, but `beforeOffset` hides the same records there.
   if (base !== undefined && base.slot - 1 <= reached())
@@ -58,7 +60,7 @@ const BLOCKED_MS = 1_000
  * records arrive, cuts are a segment apart, so that the checkpoints that they leave can take over. `isExact` allows no surplus.
  */
 export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: boolean): number {
-  const { bytes, segmentBytes } = boundsOf(rules, extent.tableBytes)
+  const { bytes, segmentBytes } = boundsOf(rules, extent)
   if (bytes === null || segmentBytes === null) return 0
   const { logStart, checkpoints, end } = extent
   const surplus = Math.max(0, end.logBytes - logStart.logBytes - bytes)
@@ -66,9 +68,22 @@ export function surplusBytes(rules: Rules, extent: RetainedExtent, isExact: bool
   return isExact || (surplus >= segmentBytes && firstBytes > 2 * segmentBytes) ? surplus : 0
 }
 
+/** The bytes to drop from the start of `survivorBytes` that a round has kept. Like `surplusBytes`, it waits for a whole segment. */
+export function surplusSurvivorBytes(
+  rules: Rules,
+  extent: RetainedExtent,
+  survivorBytes: number,
+  isExact: boolean,
+): number {
+  const { bytes, segmentBytes } = boundsOf(rules, extent)
+  if (bytes === null || segmentBytes === null) return 0
+  const surplus = survivorBytes + extent.end.logBytes - extent.logStart.logBytes - bytes
+  return surplus >= (isExact ? 0 : segmentBytes) ? surplus : 0
+}
+
 /** The age at which records expire, and the time between two checkpoints. Undefined if records never expire. */
 export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentMs: number } | undefined {
-  const { ms } = boundsOf(rules, 0)
+  const { ms } = boundsOf(rules, { tableBytes: 0 })
   return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
 }
 
@@ -94,14 +109,19 @@ interface Bounds {
   readonly segmentBytes: number | null
 }
 
-function boundsOf({ retentionMs, retentionBytes, cleanup, onFull }: Rules, tableBytes: number): Bounds {
-  const ms = cleanup === 'none' ? null : retentionMs
+function boundsOf(
+  { retentionMs, retentionBytes, cleanup, onFull }: Rules,
+  { tableBytes, copiedBytes = 0 }: Pick<RetainedExtent, 'tableBytes' | 'copiedBytes'>,
+): Bounds {
+  const deletes = cleanup === 'delete' || cleanup === 'compact-delete'
+  const ms = deletes ? retentionMs : null
   const segmentBytes = retentionBytes === null ? null : retentionBytes / SEGMENTS
   // Users trim such a topic manually. That frees space only if there are checkpoints.
   if (onFull === 'reject') return { ms, bytes: null, segmentBytes }
-  if (cleanup === 'none' || segmentBytes === null) return { ms, bytes: null, segmentBytes: null }
+  if (!deletes || retentionBytes === null || segmentBytes === null)
+    return { ms, bytes: null, segmentBytes: null }
   const leastBytes = Math.max(SEGMENT_BYTES_MIN, tableBytes * LOG_PER_TABLE_BYTES)
-  return { ms, bytes: retentionBytes, segmentBytes: Math.max(segmentBytes, leastBytes) }
+  return { ms, bytes: retentionBytes + copiedBytes, segmentBytes: Math.max(segmentBytes, leastBytes) }
 }
 
 /** The newest checkpoint below which all records may be deleted. */

@@ -1,11 +1,10 @@
-import { CLOCK_SETTLE_MS } from '../../../consensus/detector/steady-clock.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { encodeTrim, type Trim } from '../../../consensus/paxos/trim/trim-body.ts'
 import { sleep, type Clock } from '../../../base/time/clock.ts'
 import { InvariantError } from '../../../base/invariant.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
-import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
+import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import {
@@ -14,6 +13,7 @@ import {
   isSameRetention,
   nextRetentionStep,
   surplusBytes,
+  surplusSurvivorBytes,
   type RetainedExtent,
 } from './retention.ts'
 
@@ -82,7 +82,11 @@ export class Trimming {
 
   /** Error: 'topic-full'. */
   checkRoom(): void {
-    if (this.#config.onFull === 'trim' || !isAtSizeLimit(this.#config, this.#extent())) return
+    if (this.#config.onFull === 'trim') return
+    const { logStart, end, copiedBytes = 0 } = this.#extent()
+    // A round that is under way makes room, so its copy must not fill the partition.
+    const logBytes = end.logBytes - Math.max(0, copiedBytes - this.#machine.rounds.survivorBytes)
+    if (!isAtSizeLimit(this.#config, { logStart, end: { ...end, logBytes } })) return
     throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
       hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
     })
@@ -101,6 +105,8 @@ export class Trimming {
     const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
     this.#ages.observe(this.#replica.paxos)
     if (!hasBound || !this.#replica.isLeader || this.#isProposing || this.#replica.isMarking) return
+    // Until the log starts at the last round, it holds its survivors twice.
+    if (logStart.slot <= this.#machine.rounds.state.freeThrough) return
     const wallMs = this.#time.nowMs()
     const { settlesInMs } = this.#time
     const extent = {
@@ -110,7 +116,11 @@ export class Trimming {
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return void this.#run(() => this.#propose(step.trim, PROPOSE_TIMEOUT_MS))
     // A cut is measured from the log start, so it waits until the records of the last one are freed.
-    if (shownFrom <= logStart.offset && (this.#cutBySize(extent) || this.#cutByAge(extent, wallMs))) return
+    if (
+      shownFrom <= logStart.offset &&
+      (this.#cutSurvivors(extent) || this.#cutBySize(extent) || this.#cutByAge(extent, wallMs))
+    )
+      return
     if (step.againAtMs === Infinity) return
     const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
     this.#dueMs = Math.min(this.#dueMs, this.#clock.nowMs() + Math.max(1, restMs))
@@ -119,6 +129,21 @@ export class Trimming {
   /** Whether the entries up to this slot may be freed. */
   mayDrop(slot: number): boolean {
     return !this.#replica.isLeader || slot <= this.#reached()
+  }
+
+  /** Trims the oldest survivors of a round if the log is too large. Returns whether that has started. */
+  #cutSurvivors(extent: RetainedExtent): boolean {
+    const { rounds, shownFrom } = this.#machine
+    if (shownFrom >= rounds.state.active.below) return false
+    const cutBytes = (survivorBytes: number) =>
+      surplusSurvivorBytes(this.#config, extent, survivorBytes, this.#isExact.bytes)
+    if (cutBytes(rounds.survivorBytes) === 0) return false
+    const shown = rounds.survivors.slice(rounds.indexAt(shownFrom))
+    let bytes = cutBytes(shown.reduce((sum, { byteLength }) => sum + byteLength, 0))
+    const last = shown.filter(({ byteLength }) => (bytes -= byteLength) >= 0).at(-1)
+    if (last === undefined || !this.#isDue(this.#cutAtMs.bytes)) return false
+    this.#cut('bytes', RETRY_MS, () => Promise.resolve(last.endOffset))
+    return true
   }
 
   /** Trims between checkpoints if the log is too large. Returns whether that has started. */
@@ -138,14 +163,14 @@ export class Trimming {
   /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
   #cutByAge({ logStart, end }: RetainedExtent, wallMs: number): boolean {
     const limit = ageLimit(this.#config)
-    if (limit === undefined || end.offset === logStart.offset) return false
-    // Timestamps count once the clock has settled, or has itself run steadily for the whole retention.
-    const waitMs = this.#time.settlesInMs - Math.max(0, CLOCK_SETTLE_MS - limit.ms)
+    const first = this.#machine.rounds.hasBegun ? this.#machine.shownFrom : logStart.offset
+    if (limit === undefined || end.offset === first) return false
+    const waitMs = trustedInMs(this.#time, limit.ms)
     if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return false
     const allowanceMs = this.#isExact.age ? 0 : 2 * limit.segmentMs
     this.#cut('age', limit.segmentMs, async () => {
       const overdue = await this.#search.offsetAt(wallMs - limit.ms - allowanceMs)
-      return overdue > logStart.offset ? this.#search.offsetAt(wallMs - limit.ms) : 0
+      return overdue > first ? this.#search.offsetAt(wallMs - limit.ms) : 0
     })
     return true
   }
@@ -172,13 +197,14 @@ export class Trimming {
 
   #extent(): RetainedExtent {
     const { paxos, logBytes } = this.#replica
-    const { nextOffset, shownFrom, producerCount, keyCount } = this.#machine
+    const { nextOffset, shownFrom, producerCount, keyCount, rounds } = this.#machine
     return {
       logStart: paxos.logStart,
       checkpoints: paxos.checkpoints,
       end: { offset: nextOffset, logBytes },
       shownFrom,
       tableBytes: producerCount * PRODUCER_BYTES + keyCount * KEY_BYTES,
+      copiedBytes: rounds.copiedBytes(shownFrom),
     }
   }
 

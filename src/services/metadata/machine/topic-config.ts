@@ -43,6 +43,8 @@ export function settingsAt<Config extends ChangeOf<TopicConfig>>(level: number, 
     const value = config[name]
     if (value !== undefined && value !== setting.default)
       requireLevel(level, setting.level, `The setting ${name}`)
+    if (typeof value === 'string')
+      requireLevel(level, setting.wordLevels?.[value] ?? 1, `The value '${value}' of ${name}`)
     return setting.level <= level ? value : undefined
   })
 }

@@ -6,7 +6,7 @@ import type { SimulatedBroker } from '../broker/broker.ts'
 import { rejectionOf } from '../broker/connection.ts'
 import { sleep, type BrokersContext } from '../context.ts'
 import { reachesMajority } from '../faults/broken-links.ts'
-import { topicsOf } from '../oracles/settled.ts'
+import { sharedTopicsOf } from '../oracles/settled.ts'
 import type { Clients } from './clients.ts'
 import { Producer } from './producer.ts'
 import { majority } from '../../../../src/base/majority.ts'
@@ -48,7 +48,7 @@ export class Probes {
     const ids = [...brokers.keys()]
     const connected = [...brokers.values()].filter(({ id }) => reachesMajority(this.#context, id, ids))
     const entries = swarm.absence === 'links' ? connected : [undefined]
-    for (const topic of topicsOf(ready.process))
+    for (const topic of sharedTopicsOf(ready.process))
       for (const placement of topic.partitions)
         if (this.#hasMajority(placement.replicas) && !topic.config.closed)
           for (const entry of entries)

@@ -12,7 +12,7 @@ import { rejectionOf } from '../broker/connection.ts'
 import { ALL_NAMES, type Clients } from '../clients/clients.ts'
 import type { BrokersContext } from '../context.ts'
 import { seenRecords } from './histories.ts'
-import { replicasOf, topicsOf, whyNotConverged } from './settled.ts'
+import { replicasOf, sharedTopicsOf, whyNotConverged } from './settled.ts'
 
 /** More than a run writes. */
 const ALL = 1_000_000_000
@@ -64,7 +64,11 @@ async function findDifference(context: BrokersContext): Promise<string | undefin
     for (const { broker, paxos, machine } of copies) {
       const { id } = broker
       // Clients must see the same first offset on every replica, even if one keeps its log longer.
-      if (machine instanceof RecordMachine && machine.shownFrom < paxos.logStart.offset)
+      if (
+        machine instanceof RecordMachine &&
+        !machine.rounds.hasBegun &&
+        machine.shownFrom < paxos.logStart.offset
+      )
         return `group ${group} of broker ${id} has trimmed up to ${paxos.logStart.offset}, and its log hides only what is below ${machine.shownFrom}`
       const facts = await factsOf(broker.process as BrokerProcess, group, {
         commit: paxos.commit,
@@ -161,7 +165,7 @@ export async function readEverything(context: BrokersContext, clients: Clients):
   for (const broker of context.brokers.values()) {
     const process = broker.process as BrokerProcess
     const span = { startMs: context.queue.nowMs, endMs: context.queue.nowMs }
-    const topics = topicsOf(process)
+    const topics = sharedTopicsOf(process)
     for (const name of ALL_NAMES)
       topicOracle.found(
         name,

@@ -29,6 +29,14 @@ export function topicsOf(process: BrokerProcess): readonly Topic[] {
   return process.composition.ports.topics.list({ prefix: '', after: '', limit: TOPICS_MAX })
 }
 
+/** A workload has topics with this prefix to itself, and checks their records. */
+export const OWN_TOPIC_PREFIX = 'own-'
+
+/** The topics that all clients use. */
+export function sharedTopicsOf(process: BrokerProcess): readonly Topic[] {
+  return topicsOf(process).filter(({ name }) => !name.startsWith(OWN_TOPIC_PREFIX))
+}
+
 export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[] {
   const { registry } = composition.node
   const partitions = [...registry.partitions()].map(({ replica }) => replica)

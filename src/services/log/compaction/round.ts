@@ -1,0 +1,276 @@
+import { isTransient, SynodError } from '../../../base/errors.ts'
+import { slot } from '../../../base/ids.ts'
+import { sleep } from '../../../base/time/clock.ts'
+import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
+import { sameBallot, type Ballot } from '../../../consensus/paxos/ballot.ts'
+import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
+import { REFUSALS } from '../../../replication/replica/proposals.ts'
+import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
+import type { Replica } from '../../../replication/replica/replica.ts'
+import { keyHash, type KeyHash } from '../port/key-hash.ts'
+import type { ReadResult } from '../port/log.ts'
+import {
+  batchBody,
+  committedBatch,
+  encodedRecords,
+  sparseBatch,
+  type EncodedRecord,
+} from '../records/committed-batch.ts'
+import { decodeStep, encodeStep, isCompactionStep, type CompactionStep } from '../records/compaction-steps.ts'
+import { batchOf } from '../records/duplicates.ts'
+import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
+import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
+import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
+import { nextAppendTime } from '../records/time-steps.ts'
+import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
+import { LatestOffsets } from './latest-offsets.ts'
+
+const STEP_TIMEOUT_MS = 10_000
+const RETRY_MS = 200
+const ATTEMPTS_MAX = 25
+/** A reader of one record loads its whole batch. */
+const BATCH_BYTES = 128 * 1024
+const PAGE = { recordsMax: 2_000, bytesMax: 256 * 1024 }
+/** A round shares the disks and the event loop with produces. A record counts as at least `RECORD_BYTES_MIN`, for its hash. */
+const COPIED_BYTES_PER_MS = 16_000
+const READ_BYTES_PER_MS = 64_000
+const RECORD_BYTES_MIN = 256
+
+/** Removes the records of these keys below an offset. */
+export interface Erasure {
+  /** Repeated calls with one id report on the same work. */
+  readonly id: string
+  readonly keyHashes: readonly KeyHash[]
+  readonly beforeOffset: number
+}
+
+/** The replica that a round works on. */
+export interface RoundParts {
+  readonly replica: Replica<AppliedBatch>
+  readonly machine: RecordMachine
+  readonly host: ReplicaHost
+  readonly time: RecordTime
+  readonly disk: { readonly refusesWrites: boolean }
+  readonly records: {
+    readonly logStart: number
+    readonly lacksRecords: boolean
+    find(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
+  }
+  config(): TopicConfig
+  /** As `Trimming.hide`. */
+  hide(beforeOffset: number, timeoutMs: number): Promise<void>
+}
+
+/** One round of one leader (DESIGN.md). It fails when the ballot or the topic's settings change, and has then removed nothing. */
+export class Round {
+  readonly #parts: RoundParts
+  readonly #ballot: Ballot
+  readonly #config: TopicConfig
+  /** For each erased key, the offset from which its records stay. */
+  readonly #erased = new Map<KeyHash, number>()
+  readonly #latest = new LatestOffsets()
+
+  constructor(parts: RoundParts, erasures: readonly Erasure[]) {
+    this.#parts = parts
+    this.#ballot = parts.replica.paxos.ballot
+    this.#config = parts.config()
+    for (const { keyHashes, beforeOffset } of erasures)
+      for (const hash of keyHashes)
+        this.#erased.set(hash, Math.max(beforeOffset, this.#erased.get(hash) ?? 0))
+  }
+
+  /**
+   * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not have the keys.
+   * Errors: those of reads and of `Replica.propose`.
+   */
+  async run(isOnlyErasing: boolean): Promise<void> {
+    const { replica, machine, records, hide } = this.#parts
+    await this.#retried(() => replica.readBarrier())
+    // Only an unsafe recovery gives a leader that lacks chosen entries. It has lost these records.
+    if (records.lacksRecords) await hide(replica.paxos.logStart.offset, STEP_TIMEOUT_MS)
+    const throughSlot = replica.paxos.logStart.slot - 1
+    if (isOnlyErasing && !(await this.#logHasErasedKey(throughSlot)))
+      return void (await this.#propose({ kind: 'free', throughSlot }))
+    // The checkpoint of this mark spares every replica a replay of its log.
+    await hide(records.logStart, STEP_TIMEOUT_MS)
+    const round = await this.#propose({ kind: 'begin' })
+    const { unfinished } = machine.rounds.state
+    if (unfinished.slot !== round) throw overtaken()
+    await this.#propose({ kind: 'activate', round, ...(await this.#copySurvivors(round, unfinished.below)) })
+    if (machine.rounds.state.active.slot !== round) throw overtaken()
+  }
+
+  async #copySurvivors(round: number, below: number) {
+    const { machine, time } = this.#parts
+    const before = machine.rounds.state
+    const { tombstoneMs } = this.#config
+    const compactedBelow = isCompacted(this.#config) ? await this.#noteLatest(below) : before.compactedBelow
+    const mayExpire = isCompacted(this.#config) && trustedInMs(time, tombstoneMs) <= 0
+    const expiredBelow =
+      mayExpire && time.nowMs() - before.tombstonesSinceMs >= tombstoneMs ? before.tombstonesBelow : 0
+    let firstTombstone = Infinity
+    let [batchCount, bytes] = [0, 0]
+    const waiting: EncodedRecord[] = []
+    const copy = async () => {
+      const batch = batchBody(sparseBatch(waiting.splice(0)))
+      bytes = 0
+      await this.#propose({ kind: 'copy', round, index: batchCount++, batch })
+      await this.#pause(batch.length / COPIED_BYTES_PER_MS)
+    }
+    for await (const page of this.#pages(0, below))
+      for (const record of page) {
+        if (!this.#survives(record, expiredBelow)) continue
+        if (isKeysTombstone(record)) firstTombstone = Math.min(firstTombstone, record.offset)
+        waiting.push(record)
+        bytes += record.bytes.length
+        if (waiting.length === RECORDS_PER_BATCH_MAX || bytes >= BATCH_BYTES) await copy()
+      }
+    if (waiting.length > 0) await copy()
+    // Newer tombstones begin to age when the older ones are gone, so each stays for one to two periods.
+    const { tombstonesBelow, tombstonesSinceMs } =
+      firstTombstone < before.tombstonesBelow && !liesAhead(before.tombstonesSinceMs, time)
+        ? before
+        : {
+            tombstonesBelow: firstTombstone < compactedBelow ? compactedBelow : 0,
+            tombstonesSinceMs: time.nowMs(),
+          }
+    return { batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs }
+  }
+
+  /** Notes the last offset of each key that earlier rounds have not seen, and returns the offset up to which it got. */
+  async #noteLatest(below: number): Promise<number> {
+    const { machine, time } = this.#parts
+    const { compactAfterMs } = this.#config
+    const { compactedBelow } = machine.rounds.state
+    if (compactAfterMs > 0 && trustedInMs(time, compactAfterMs) > 0) return compactedBelow
+    const nowMs = time.nowMs()
+    for await (const page of this.#pages(compactedBelow, below))
+      for (const { offset, appendedAtMs, bytes } of page) {
+        const isYoung =
+          compactAfterMs > 0 &&
+          nowMs - machine.timeSteps.correctedMs(offset, appendedAtMs, nowMs) < compactAfterMs
+        if (isYoung || this.#latest.isFull()) return offset
+        const key = keyOfRecord(bytes)
+        if (key !== undefined) this.#latest.set(this.#hashOf(key), offset)
+      }
+    return below
+  }
+
+  /** A record without a key dates from before the topic was compacted. Nothing replaces it. */
+  #survives({ offset, bytes }: EncodedRecord, tombstonesExpiredBelow: number): boolean {
+    const key = keyOfRecord(bytes)
+    if (key === undefined) return true
+    if (offset < tombstonesExpiredBelow && isTombstoneRecord(bytes)) return false
+    const hash = this.#hashOf(key)
+    return offset >= Math.max(this.#latest.get(hash) ?? 0, this.#erased.get(hash) ?? 0)
+  }
+
+  /** The records from `from` up to `below` that are not trimmed. */
+  async *#pages(from: number, below: number): AsyncGenerator<readonly EncodedRecord[]> {
+    const { records } = this.#parts
+    for (let next = from; ;) {
+      const { start, batches, nextOffset } = await this.#retried(async () => {
+        const first = Math.max(next, records.logStart)
+        return {
+          start: first,
+          ...(first < below ? await records.find(first, PAGE) : { batches: [], nextOffset: below }),
+        }
+      })
+      const page = batches.flatMap((batch) => encodedRecords(batch, start, below))
+      yield page
+      if ((next = nextOffset) >= below) return
+      await this.#pauseAfter(page)
+    }
+  }
+
+  /** It reads entries instead of records, because those of rejected appends, trimmed records and unfinished rounds hold keys too. */
+  async #logHasErasedKey(afterSlot: number): Promise<boolean> {
+    const { replica, host } = this.#parts
+    const last = replica.appliedSlot
+    await replica.flushed({ clock: host.loop.clock, ms: STEP_TIMEOUT_MS, error: REFUSALS.full })
+    for (let next = slot(afterSlot + 1); next <= last && this.#erased.size > 0;) {
+      const entries = await host.store.readEntries(replica.group, next, last, PAGE.bytesMax)
+      if (entries.length === 0) throw overtaken()
+      const records = entries.flatMap(recordsIn)
+      const keys = records.map(({ bytes }) => keyOfRecord(bytes))
+      if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
+      next = slot(entries.at(-1)!.slot + 1)
+      await this.#pauseAfter(records)
+    }
+    return false
+  }
+
+  #hashOf(key: Uint8Array): KeyHash {
+    return keyHash(this.#parts.host.store.identity.clusterId, key)
+  }
+
+  /** Resolves with the slot. Every step may be repeated. */
+  async #propose(step: CompactionStep): Promise<number> {
+    const proposal = {
+      kind: ENTRY_KIND.DATA,
+      recordCount: 0,
+      body: encodeStep(step),
+      timeoutMs: STEP_TIMEOUT_MS,
+    }
+    return (await this.#retried(() => this.#parts.replica.propose(proposal))).slot
+  }
+
+  /** A long round should outlast a short overload. */
+  async #retried<Result>(step: () => Promise<Result>): Promise<Result> {
+    for (let attempt = 1; ; attempt++) {
+      this.#check()
+      try {
+        return await step()
+      } catch (error) {
+        const isPassing =
+          error instanceof SynodError && ['outcome-unknown', 'offset-trimmed'].includes(error.code)
+        if (attempt === ATTEMPTS_MAX || !(isPassing || isTransient(error, 'append'))) throw error
+        await sleep(this.#parts.host.loop.clock, RETRY_MS)
+      }
+    }
+  }
+
+  #pauseAfter(read: readonly EncodedRecord[]): Promise<void> {
+    return this.#pause(
+      read.reduce((sum, { bytes }) => sum + Math.max(RECORD_BYTES_MIN, bytes.length), 0) / READ_BYTES_PER_MS,
+    )
+  }
+
+  async #pause(ms: number): Promise<void> {
+    await sleep(this.#parts.host.loop.clock, ms)
+    this.#check()
+  }
+
+  #check(): void {
+    const { replica, disk, config } = this.#parts
+    const isSame = (['cleanup', 'compactAfterMs', 'tombstoneMs'] as const).every(
+      (name) => config()[name] === this.#config[name],
+    )
+    if (replica.isStopped || !replica.isLeader || !sameBallot(replica.paxos.ballot, this.#ballot) || !isSame)
+      throw overtaken()
+    if (disk.refusesWrites)
+      throw new SynodError('disk-full', 'The disk is too full for a copy of the records that stay.')
+  }
+}
+
+/** Whether a wrong clock gave this time. It would postpone the expiry of tombstones by its error. */
+export function liesAhead(timeMs: number, time: RecordTime): boolean {
+  return nextAppendTime(timeMs, time.nowMs()) < timeMs
+}
+
+function isKeysTombstone({ bytes }: EncodedRecord): boolean {
+  return isTombstoneRecord(bytes) && keyOfRecord(bytes) !== undefined
+}
+
+/** Their offsets have no meaning. */
+function recordsIn(entry: Entry): readonly EncodedRecord[] {
+  if (entry.kind !== ENTRY_KIND.DATA) return []
+  if (!isCompactionStep(entry.body))
+    return batchOf(entry) === undefined ? [] : encodedRecords(committedBatch(entry.body, 0))
+  const step = decodeStep(entry.body)
+  return step.kind === 'copy' ? encodedRecords(committedBatch(step.batch, 0)) : []
+}
+
+function overtaken(): SynodError {
+  return new SynodError('no-leader', 'The leader or the settings changed during a round of compaction.')
+}

@@ -1,0 +1,67 @@
+import {
+  fromBytes,
+  remainingBytes,
+  struct,
+  toBytes,
+  u32,
+  u64,
+  type Layout,
+} from '../../../base/codec/layout.ts'
+import { unknownFeature } from '../../../base/feature-level.ts'
+
+/** How far rounds have removed superseded records. The leader computes it, and the entry that ends a round stores it. */
+export interface CompactionProgress {
+  /** Below this offset, no key has two records. */
+  readonly compactedBelow: number
+  /** The tombstones below this offset have been the last record of their key since `tombstonesSinceMs`. 0 if there are none. */
+  readonly tombstonesBelow: number
+  /** Epoch milliseconds. */
+  readonly tombstonesSinceMs: number
+}
+
+export const PROGRESS_FIELDS = { compactedBelow: u64, tombstonesBelow: u64, tombstonesSinceMs: u64 }
+
+/** A round is named by the slot of its `begin`. Feature level 3. */
+interface StepFields {
+  /** The round replaces all records before this entry. It ends any unfinished round. */
+  readonly begin: object
+  /** `batch` is sparse. `index` counts the batches of the round, so that a repeated entry has no effect. */
+  readonly copy: { readonly round: number; readonly index: number; readonly batch: Uint8Array }
+  /** Readers get the round's batches from now on. It has no effect unless the round has exactly `batchCount` of them. */
+  readonly activate: { readonly round: number; readonly batchCount: number } & CompactionProgress
+  /** The leader's log begins after this slot, and so must that of every replica. */
+  readonly free: { readonly throughSlot: number }
+}
+
+export type CompactionStep = {
+  [Kind in keyof StepFields]: { readonly kind: Kind } & StepFields[Kind]
+}[keyof StepFields]
+
+/** The first byte of a step's DATA entry. A batch begins with its version instead. */
+const TAG = 0xc0
+/** The second byte is the index in this list. It is stored: only add to its end. */
+const KINDS = ['begin', 'copy', 'activate', 'free'] as const
+const HEAD_BYTES = 2
+const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
+  begin: struct<object>({}),
+  copy: struct({ round: u64, index: u32, batch: remainingBytes }),
+  activate: struct({ round: u64, batchCount: u32, ...PROGRESS_FIELDS }),
+  free: struct({ throughSlot: u64 }),
+}
+
+export function isCompactionStep(body: Uint8Array): boolean {
+  return body[0] === TAG
+}
+
+export function encodeStep(step: CompactionStep): Buffer {
+  const body = toBytes(LAYOUTS[step.kind] as Layout<object>, step, HEAD_BYTES)
+  body.set([TAG, KINDS.indexOf(step.kind)])
+  return body
+}
+
+/** Throws `IncompatibleVersionError` for a step of a newer version. */
+export function decodeStep(body: Uint8Array): CompactionStep {
+  const kind = KINDS[body[1]!]
+  if (kind === undefined) throw unknownFeature(`compaction step ${body[1]}`)
+  return { kind, ...fromBytes(LAYOUTS[kind] as Layout<object>, body, HEAD_BYTES) } as CompactionStep
+}

@@ -1,0 +1,206 @@
+import { fromBytes, struct, toBytes, u32, u64 } from '../../../base/codec/layout.ts'
+import type { Row } from '../../../replication/storage/log-store.ts'
+import { Table } from '../../../replication/replica/table.ts'
+import { committedBatch } from './committed-batch.ts'
+import { PROGRESS_FIELDS, type CompactionProgress, type CompactionStep } from './compaction-steps.ts'
+
+/** Where a batch of survivors is. It has no location in the index, because its entry adds no offsets. */
+export interface SurvivorBatch {
+  readonly slot: number
+  readonly baseOffset: number
+  readonly endOffset: number
+  /** Of its first record. */
+  readonly appendedAtMs: number
+  readonly byteLength: number
+}
+
+/** The entry that began a round, and the end of the log there. Slot 0 means no round. */
+interface RoundStart {
+  readonly slot: number
+  readonly below: number
+  readonly lastAppendedAtMs: number
+}
+
+interface State extends CompactionProgress {
+  readonly active: RoundStart
+  readonly unfinished: RoundStart
+  readonly freeThrough: number
+  /** The bytes of all survivors since the active round began, including those of rounds that did not finish. */
+  readonly copiedBytes: number
+  /** The end of the log when the last of them was appended. */
+  readonly copiedAtOffset: number
+}
+
+const NO_ROUND: RoundStart = { slot: 0, below: 0, lastAppendedAtMs: 0 }
+const INITIAL: State = {
+  active: NO_ROUND,
+  unfinished: NO_ROUND,
+  freeThrough: 0,
+  copiedBytes: 0,
+  copiedAtOffset: 0,
+  compactedBelow: 0,
+  tombstonesBelow: 0,
+  tombstonesSinceMs: 0,
+}
+
+// The keys and layouts of rows are stored on disk: do not change them.
+const STATE_KEY = Buffer.of(5)
+const BATCH_TAG = 6
+const START = struct<RoundStart>({ slot: u64, below: u64, lastAppendedAtMs: u64 })
+const STATE = struct<State>({
+  active: START,
+  unfinished: START,
+  freeThrough: u64,
+  copiedBytes: u64,
+  copiedAtOffset: u64,
+  ...PROGRESS_FIELDS,
+})
+const BATCH = struct<SurvivorBatch>({
+  slot: u64,
+  baseOffset: u64,
+  endOffset: u64,
+  appendedAtMs: u64,
+  byteLength: u32,
+})
+
+/**
+ * The part of a partition's state machine that follows the rounds of compaction (../compaction/DESIGN.md). The records below
+ * `state.active.below` are those in `survivors`, and no others.
+ */
+export class Rounds {
+  readonly #batches = new Table<number, SurvivorBatch>({
+    tag: BATCH_TAG,
+    keyBytes: (slot) => toBytes(u64, slot),
+    encode: (batch) => toBytes(BATCH, batch),
+    decode({ value }) {
+      const batch = fromBytes(BATCH, value!)
+      return [batch.slot, batch]
+    },
+  })
+  #survivors: readonly SurvivorBatch[] = []
+  #survivorBytes = 0
+  #unfinished: SurvivorBatch[] = []
+  #state = INITIAL
+  #stored = INITIAL
+
+  get state(): State {
+    return this.#state
+  }
+
+  /** The log may begin behind records that still exist, because a round has copied them. */
+  get hasBegun(): boolean {
+    return this.#state.active.slot > 0 || this.#state.unfinished.slot > 0
+  }
+
+  /** The batches of the active round, in the order of their offsets. The first ones may be trimmed. */
+  get survivors(): readonly SurvivorBatch[] {
+    return this.#survivors
+  }
+
+  get survivorBytes(): number {
+    return this.#survivorBytes
+  }
+
+  /** The index of the first batch with a survivor at or after the offset, or the number of batches. */
+  indexAt(offset: number): number {
+    return firstIndex(this.#survivors, ({ endOffset }) => endOffset > offset)
+  }
+
+  /** The bytes of survivors that a log which shows the offsets from `shownFrom` on may still hold. */
+  copiedBytes(shownFrom: number): number {
+    return shownFrom > this.#state.copiedAtOffset ? 0 : this.#state.copiedBytes
+  }
+
+  /** `at` is the step's slot, and the end of the log there. */
+  apply(step: CompactionStep, at: RoundStart): void {
+    const state = this.#state
+    switch (step.kind) {
+      case 'begin':
+        this.#forget(this.#unfinished.splice(0))
+        this.#state = { ...state, unfinished: at }
+        return
+      case 'copy':
+        return this.#copy(step, at)
+      case 'activate':
+        return this.#activate(step)
+      case 'free':
+        this.#state = { ...state, freeThrough: Math.max(state.freeThrough, step.throughSlot) }
+    }
+  }
+
+  #copy({ round, index, batch: body }: Extract<CompactionStep, { kind: 'copy' }>, at: RoundStart): void {
+    const state = this.#state
+    // Even a copy without effect takes space.
+    this.#state = { ...state, copiedBytes: state.copiedBytes + body.length, copiedAtOffset: at.below }
+    if (round !== state.unfinished.slot || index !== this.#unfinished.length) return
+    const sparse = committedBatch(body, 0)
+    const { endOffset, appendedAtMs, byteLength } = sparse
+    const batch = { slot: at.slot, baseOffset: sparse.offsetOf(0), endOffset, appendedAtMs, byteLength }
+    this.#unfinished.push(batch)
+    this.#batches.set(batch.slot, batch)
+  }
+
+  #activate({
+    round,
+    batchCount,
+    kind: _,
+    ...progress
+  }: Extract<CompactionStep, { kind: 'activate' }>): void {
+    const { unfinished, copiedAtOffset } = this.#state
+    if (round !== unfinished.slot || batchCount !== this.#unfinished.length) return
+    this.#forget(this.#survivors)
+    this.#setSurvivors(this.#unfinished.splice(0))
+    this.#state = {
+      ...progress,
+      active: unfinished,
+      unfinished: NO_ROUND,
+      freeThrough: round,
+      copiedBytes: this.#survivorBytes,
+      copiedAtOffset,
+    }
+  }
+
+  #setSurvivors(batches: readonly SurvivorBatch[]): void {
+    this.#survivors = batches
+    this.#survivorBytes = batches.reduce((sum, { byteLength }) => sum + byteLength, 0)
+  }
+
+  #forget(batches: readonly SurvivorBatch[]): void {
+    for (const { slot } of batches) this.#batches.delete(slot)
+  }
+
+  takeRows(): readonly Row[] {
+    if (this.#stored === this.#state) return []
+    this.#stored = this.#state
+    return [this.#stateRow(), ...this.#batches.takeRows()]
+  }
+
+  allRows(): readonly Iterable<Row>[] {
+    return this.#state === INITIAL ? [] : [[this.#stateRow()], this.#batches.allRows()]
+  }
+
+  #stateRow(): Row {
+    return { key: STATE_KEY, value: toBytes(STATE, this.#state) }
+  }
+
+  restore(rows: readonly Row[]): void {
+    const value = rows.find(({ key }) => key[0] === STATE_KEY[0])?.value
+    this.#stored = this.#state = value === undefined ? INITIAL : fromBytes(STATE, value)
+    this.#batches.restore(rows)
+    const all = [...this.#batches.values()].sort((one, other) => one.slot - other.slot)
+    const isUnfinished = ({ slot }: SurvivorBatch) => slot > (this.#state.unfinished.slot || Infinity)
+    this.#unfinished = all.filter(isUnfinished)
+    this.#setSurvivors(all.filter((batch) => !isUnfinished(batch)))
+  }
+}
+
+/** The index of the first item that passes the test, or the length. All later items must pass it too. */
+export function firstIndex<Item>(items: readonly Item[], test: (item: Item) => boolean): number {
+  let [low, high] = [0, items.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (test(items[middle]!)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

@@ -1,0 +1,238 @@
+import { slot, type GroupId } from '../../../base/ids.ts'
+import type { SynodError } from '../../../base/errors.ts'
+import { offsetTrimmed } from '../../../replication/errors.ts'
+import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
+import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
+import type { BatchLocation } from '../../../replication/storage/log-store.ts'
+import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
+import {
+  recordUnavailable,
+  type BatchSource,
+  type ReadLimits,
+  type ReplicaBatches,
+} from '../batches/batch-source.ts'
+import type { ReadResult } from '../port/log.ts'
+import type { CommittedBatch } from '../port/record.ts'
+import { committedBatch } from '../records/committed-batch.ts'
+import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import type { RecordMachine } from '../records/record-machine.ts'
+import { firstIndex, type SurvivorBatch } from '../records/rounds.ts'
+import type { RecordTime } from '../retention/checkpoint-ages.ts'
+
+const FLUSH_WAIT_MS = 5_000
+
+export type Found = Pick<ReadResult, 'batches' | 'nextOffset'>
+
+interface Parts {
+  readonly machine: RecordMachine
+  readonly host: ReplicaHost
+  readonly time: RecordTime
+  /** It is created later, and needs `batches`. */
+  replica(): AnyReplica
+}
+
+/**
+ * Finds the records of one replica by offset or by time. Below the start of the last round of compaction they are its survivors.
+ * From there on they are the batches as they were appended.
+ */
+export class CommittedRecords {
+  readonly group: GroupId
+  readonly batches: ReplicaBatches
+  readonly #parts: Parts
+  #stopError: SynodError | undefined
+
+  constructor(group: GroupId, source: BatchSource, parts: Parts) {
+    this.group = group
+    this.#parts = parts
+    this.batches = source.open(this)
+  }
+
+  /** The first readable offset. Older records may still be on disk. */
+  get logStart(): number {
+    const { shownFrom, rounds } = this.#parts.machine
+    return rounds.hasBegun ? shownFrom : Math.max(this.#parts.replica().paxos.logStart.offset, shownFrom)
+  }
+
+  /** From this offset on, there are no gaps. */
+  get appendedFrom(): number {
+    return Math.max(this.logStart, this.#parts.machine.rounds.state.active.below)
+  }
+
+  /** The replica was reset to the start of a round, and has not applied that round's end yet. */
+  get lacksRecords(): boolean {
+    const { rounds } = this.#parts.machine
+    if (!rounds.hasBegun) return false
+    const start = this.#parts.replica().paxos.logStart
+    const first = rounds.survivors[rounds.indexAt(this.logStart)]
+    return this.appendedFrom < start.offset || (first !== undefined && first.slot < start.slot)
+  }
+
+  stop(error: SynodError): void {
+    this.#stopError = error
+    this.batches.close()
+  }
+
+  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
+  check(offset: number): void {
+    if (this.#stopError !== undefined) throw this.#stopError
+    if (offset < this.logStart) throw offsetTrimmed(offset, this.logStart)
+  }
+
+  /** Like `check`, for a load that is under way. */
+  checkReadable(offset: number): void {
+    this.check(offset)
+    const start = this.#parts.replica().paxos.logStart
+    if (offset < Math.max(this.appendedFrom, start.offset)) throw new TrimmedSlotError(this.group, start.slot)
+  }
+
+  /** The batches from a committed offset on. Errors: those of `check`, 'replica-behind', and those of the store. */
+  find(from: number, limits: ReadLimits): Promise<Found> {
+    return this.#retried(from, async () => {
+      const { below } = this.#parts.machine.rounds.state.active
+      const older = from < below ? await this.#survivorsFrom(from, limits) : { batches: [], nextOffset: from }
+      const room = roomAfter(older.batches, from, limits)
+      if (
+        older.nextOffset < below ||
+        older.nextOffset >= this.#parts.machine.nextOffset ||
+        room === undefined
+      )
+        return older
+      const newer = await this.batches.from(older.nextOffset, room)
+      return {
+        batches: [...older.batches, ...newer],
+        nextOffset: newer.at(-1)?.endOffset ?? older.nextOffset,
+      }
+    })
+  }
+
+  async #survivorsFrom(from: number, limits: ReadLimits): Promise<Found> {
+    const { rounds } = this.#parts.machine
+    // Another round may end during this read.
+    const { survivors, state } = rounds
+    const batches: CommittedBatch[] = []
+    let index = rounds.indexAt(from)
+    for (; index < survivors.length && roomAfter(batches, from, limits) !== undefined; index++) {
+      if (batches.length > 0 && limits.signal?.aborted === true) break
+      batches.push(await this.#survivorBatch(survivors[index]!, limits))
+    }
+    return { batches, nextOffset: survivors[index]?.baseOffset ?? state.active.below }
+  }
+
+  #survivorBatch(wanted: SurvivorBatch, { holder }: Pick<ReadLimits, 'holder'>) {
+    const { active } = this.#parts.machine.rounds.state
+    return this.batches.survivors(wanted, holder, async () => {
+      const { host } = this.#parts
+      const unavailable = () => recordUnavailable(`The record at offset ${wanted.baseOffset}`)
+      const read = async () => {
+        const [entry] = await host.store.readEntries(this.group, slot(wanted.slot), slot(wanted.slot), 1)
+        const step = entry !== undefined && isCompactionStep(entry.body) ? decodeStep(entry.body) : undefined
+        if (step?.kind !== 'copy' || step.round !== active.slot) return undefined
+        const batch = committedBatch(step.batch, wanted.baseOffset, { slot: wanted.slot })
+        return batch.offsetOf(0) === wanted.baseOffset ? batch : undefined
+      }
+      // A replica may apply an entry before its own disk has it.
+      const timeout = { clock: host.loop.clock, ms: FLUSH_WAIT_MS, error: unavailable }
+      const batch = (await read()) ?? (await this.#parts.replica().flushed(timeout).then(read))
+      if (batch === undefined) throw unavailable()
+      return batch
+    })
+  }
+
+  /** The first offset from which all records were appended at or after the time. It is at most the high watermark. */
+  offsetAt(timeMs: number): Promise<number> {
+    const { host, time, machine } = this.#parts
+    const nowMs = time.nowMs()
+    const isLater = (offset: number, atMs: number) =>
+      machine.timeSteps.correctedMs(offset, atMs, nowMs) >= timeMs
+    const timeOf = (location: BatchLocation) => this.#timeOf(location, nowMs)
+    return this.#retried(undefined, async () => {
+      const end = machine.nextOffset
+      // This comes first, because the cache may evict these batches during the search.
+      const newest = this.batches.unindexedLocations().find((each) => timeOf(each) >= timeMs)
+      const location = (await host.store.findTime(this.group, timeMs, timeOf)) ?? newest
+      const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
+      const { survivors, state } = machine.rounds
+      if (offset > state.active.below) return Math.max(this.logStart, offset)
+      const earlier =
+        survivors[firstIndex(survivors, (each) => isLater(each.baseOffset, each.appendedAtMs)) - 1]
+      if (earlier === undefined || earlier.endOffset <= this.logStart) return this.logStart
+      const batch = await this.#survivorBatch(earlier, {})
+      let index = batch.recordCount - 1
+      while (index > 0 && isLater(batch.offsetOf(index), batch.appendedAtMsOf(index))) index--
+      return Math.max(this.logStart, batch.offsetOf(index) + 1)
+    })
+  }
+
+  /**
+   * The batches from the one that covers a committed offset, with times that never fall. A batch of survivors covers the gaps in and
+   * after it, and has the time of its first record.
+   */
+  async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
+    const locations = await this.#retried(offset, async () =>
+      offset < this.appendedFrom
+        ? this.#survivorLocations(offset, countMax)
+        : this.batches.locations(offset, countMax),
+    )
+    const nowMs = this.#parts.time.nowMs()
+    return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
+  }
+
+  #survivorLocations(offset: number, countMax: number): BatchLocation[] {
+    const { survivors, state } = this.#parts.machine.rounds
+    const { active } = state
+    if (survivors.length === 0)
+      return [
+        {
+          slot: slot(active.slot),
+          baseOffset: 0,
+          recordCount: active.below,
+          appendedAtMs: active.lastAppendedAtMs,
+        },
+      ]
+    const first = Math.max(0, firstIndex(survivors, ({ baseOffset }) => baseOffset > offset) - 1)
+    return survivors.slice(first, first + countMax).map((batch, index) => {
+      const baseOffset = first + index === 0 ? 0 : batch.baseOffset
+      const end = survivors[first + index + 1]?.baseOffset ?? active.below
+      return {
+        slot: slot(batch.slot),
+        baseOffset,
+        recordCount: end - baseOffset,
+        appendedAtMs: batch.appendedAtMs,
+      }
+    })
+  }
+
+  #timeOf({ baseOffset, appendedAtMs }: BatchLocation, nowMs: number): number {
+    return this.#parts.machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
+  }
+
+  /** Tries again if a trim or a round has overtaken the read. If the partition stopped meanwhile, it reports that. */
+  async #retried<T>(from: number | undefined, read: () => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      this.check(from ?? Infinity)
+      const isLacking = this.lacksRecords && (from ?? 0) < this.#parts.replica().paxos.logStart.offset
+      if (isLacking || attempt > 3)
+        throw recordUnavailable(from === undefined ? 'The log' : `The record at offset ${from}`)
+      try {
+        return await read()
+      } catch (error) {
+        if (!(error instanceof TrimmedSlotError)) throw this.#stopError ?? error
+      }
+    }
+  }
+}
+
+/** What a read may still add to these batches, or undefined if it is full. */
+function roomAfter(
+  batches: readonly CommittedBatch[],
+  from: number,
+  limits: ReadLimits,
+): ReadLimits | undefined {
+  if (batches.length === 0) return limits
+  let { recordsMax, bytesMax } = limits
+  for (const batch of batches) {
+    recordsMax -= batch.recordCount - batch.indexAt(from)
+    bytesMax -= batch.byteLength
+  }
+  return recordsMax > 0 && bytesMax > 0 ? { ...limits, recordsMax, bytesMax } : undefined
+}

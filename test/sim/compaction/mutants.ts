@@ -1,0 +1,94 @@
+import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
+import { Round } from '../../../src/services/log/compaction/round.ts'
+import { Rounds } from '../../../src/services/log/records/rounds.ts'
+import { CommittedRecords } from '../../../src/services/log/replica/committed-records.ts'
+import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
+import { wrapping } from '../groups/mutants/mutant.ts'
+import { replaced } from '../harness/mutant.ts'
+
+const swarm = { ...FAST_IO, brokerCount: 3, isFormedFirst: true }
+
+export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
+  {
+    name: 'keeps-first',
+    about: 'A round notes the first offset of a key instead of the last.',
+    swarm,
+    install: wrapping(
+      LatestOffsets,
+      'set',
+      (set, table) => (hash, offset) => set(hash, table.get(hash) ?? offset),
+    ),
+  },
+  {
+    name: 'activates-early',
+    about: 'A round becomes active with its first batch of survivors.',
+    swarm,
+    install: wrapping(Rounds, 'apply', (apply, rounds) => (step, at) => {
+      apply(step, at)
+      if (step.kind === 'copy')
+        apply({ ...rounds.state, kind: 'activate', round: step.round, batchCount: 1 }, at)
+    }),
+  },
+  {
+    name: 'frees-at-begin',
+    about: 'Replicas drop the old entries when a round begins, instead of when it ends.',
+    swarm: { ...swarm, crashEveryMs: 700, downMeanMs: 1_500 },
+    install: wrapping(Rounds, 'apply', (apply) => (step, at) => {
+      apply(step, at)
+      if (step.kind === 'begin') apply({ kind: 'free', throughSlot: at.slot }, at)
+    }),
+  },
+  {
+    name: 'forgets-survivors',
+    about: 'A restart forgets where the survivors are.',
+    swarm: { ...swarm, crashEveryMs: 700 },
+    install: wrapping(
+      Rounds,
+      'restore',
+      (restore) => (rows) => restore(rows.filter(({ key }) => key.length === 1)),
+    ),
+  },
+  {
+    name: 'early-tombstones',
+    about: 'Tombstones expire although older records of their keys are left.',
+    swarm,
+    install: wrapping(
+      Rounds,
+      'apply',
+      (apply) => (step, at) =>
+        apply(
+          step.kind === 'activate'
+            ? { ...step, tombstonesBelow: step.compactedBelow + 10, tombstonesSinceMs: 0 }
+            : step,
+          at,
+        ),
+    ),
+  },
+  {
+    name: 'skips-erasure',
+    about: 'An erasure reports its end without a round.',
+    swarm,
+    install: wrapping(
+      Round,
+      'run',
+      (run) => (isOnlyErasing) => (isOnlyErasing ? Promise.resolve() : run(false)),
+    ),
+  },
+  {
+    name: 'stops-at-gap',
+    about: 'A read that finds only a gap does not advance.',
+    swarm,
+    install: () =>
+      replaced(
+        CommittedRecords.prototype,
+        'find',
+        (find) =>
+          async function (this: CommittedRecords, from, limits) {
+            const found = await find.call(this, from, limits)
+            return found.batches.length === 0 && limits.holder === undefined && 'waitMs' in limits
+              ? { ...found, nextOffset: from }
+              : found
+          },
+      ),
+  },
+]
