@@ -1044,6 +1044,7 @@ components:
         - headers-too-large
         - topic-config-differs
         - sequence-gap
+        - key-required
         - topic-closed
         - not-a-replica
         - reassignment-in-progress

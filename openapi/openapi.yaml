@@ -48,12 +48,12 @@ components:
         - 406: `not-acceptable`
         - 408: `request-timeout`
         - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+        - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`
         - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
         - 413: `record-too-large`, `batch-too-large`
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
-        - 422: `search-too-long`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 426: `upgrade-required`
         - 429: `rate-limited`
         - 431: `headers-too-large`
@@ -185,6 +185,7 @@ components:
         - headers-too-large
         - topic-config-differs
         - sequence-gap
+        - key-required
         - topic-closed
         - not-a-replica
         - reassignment-in-progress
@@ -2626,6 +2627,26 @@ components:
             - compact
             - compact-delete
           description: "`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records."
+        compactAfterMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Compaction keeps all records that are younger than this.
+          format: int64
+        compactWithinMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled."
+          format: int64
+        tombstoneMs:
+          type: integer
+          minimum: 1000
+          maximum: 9007199254740991
+          description: How long compaction keeps a tombstone at least, so that readers learn of it.
+          format: int64
         onFull:
           type: string
           enum:
@@ -2686,6 +2707,9 @@ components:
         - retentionMs
         - retentionBytes
         - cleanup
+        - compactAfterMs
+        - compactWithinMs
+        - tombstoneMs
         - onFull
         - recordBytesMax
         - maxLagMs
@@ -2891,6 +2915,26 @@ components:
             - compact
             - compact-delete
           description: "`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records."
+        compactAfterMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Compaction keeps all records that are younger than this.
+          format: int64
+        compactWithinMs:
+          type:
+            - integer
+            - "null"
+          minimum: 1000
+          maximum: 9007199254740991
+          description: "The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled."
+          format: int64
+        tombstoneMs:
+          type: integer
+          minimum: 1000
+          maximum: 9007199254740991
+          description: How long compaction keeps a tombstone at least, so that readers learn of it.
+          format: int64
         onFull:
           type: string
           enum:
@@ -7122,6 +7166,7 @@ paths:
         - producer-fenced
         - too-many-partitions
         - sequence-gap
+        - key-required
         - topic-closed
         - offset-mismatch
         - key-misplaced
@@ -7292,6 +7337,7 @@ paths:
         - producer-fenced
         - too-many-partitions
         - sequence-gap
+        - key-required
         - topic-closed
         - offset-mismatch
         - key-misplaced
@@ -7384,6 +7430,7 @@ paths:
         - producer-fenced
         - too-many-partitions
         - sequence-gap
+        - key-required
         - topic-closed
         - offset-mismatch
         - key-misplaced
@@ -7779,6 +7826,7 @@ paths:
         - producer-fenced
         - too-many-partitions
         - sequence-gap
+        - key-required
         - topic-closed
         - offset-mismatch
         - key-misplaced
@@ -7894,6 +7942,7 @@ paths:
         - producer-fenced
         - too-many-partitions
         - sequence-gap
+        - key-required
         - topic-closed
         - offset-mismatch
         - key-misplaced

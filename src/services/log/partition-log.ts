@@ -200,7 +200,7 @@ export class PartitionLog implements Log {
    * slot, which happens by itself. It needs feature level 3.
    */
   async erase(topic: Topic, partition: number, erasure: Erasure): Promise<number | undefined> {
-    return (await this.#atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined
+    return (await this.atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined
   }
 
   /**

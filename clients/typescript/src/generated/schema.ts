@@ -1433,7 +1433,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -2912,6 +2912,21 @@ export interface components {
              */
             cleanup: "delete" | "none" | "compact" | "compact-delete";
             /**
+             * Format: int64
+             * @description Compaction keeps all records that are younger than this.
+             */
+            compactAfterMs: number;
+            /**
+             * Format: int64
+             * @description The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
+             */
+            compactWithinMs: number | null;
+            /**
+             * Format: int64
+             * @description How long compaction keeps a tombstone at least, so that readers learn of it.
+             */
+            tombstoneMs: number;
+            /**
              * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}
              */
@@ -3087,6 +3102,21 @@ export interface components {
              * @enum {string}
              */
             cleanup?: "delete" | "none" | "compact" | "compact-delete";
+            /**
+             * Format: int64
+             * @description Compaction keeps all records that are younger than this.
+             */
+            compactAfterMs?: number;
+            /**
+             * Format: int64
+             * @description The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
+             */
+            compactWithinMs?: number | null;
+            /**
+             * Format: int64
+             * @description How long compaction keeps a tombstone at least, so that readers learn of it.
+             */
+            tombstoneMs?: number;
             /**
              * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}
@@ -5212,12 +5242,12 @@ export interface components {
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
          *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+         *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`
          *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
          *     - 413: `record-too-large`, `batch-too-large`
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
-         *     - 422: `search-too-long`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 426: `upgrade-required`
          *     - 429: `rate-limited`
          *     - 431: `headers-too-large`

@@ -58,7 +58,7 @@ export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder)
     let byteCount = 0
     // A key that repeats within the part needs only one seek. The map is in the order of the offsets.
     const candidates = new Map<string, EncodedRecord>()
-    for (const record of read.batches.flatMap(encodedRecords)) {
+    for (const record of read.batches.flatMap((batch) => encodedRecords(batch))) {
       const key = keyOfRecord(record.bytes)
       if (record.offset < fromOffset || key === undefined || matcher?.matchesKey(key) === false) continue
       if (record.offset >= untilOffset || candidates.size >= recordsMax || byteCount >= bytesMax) {

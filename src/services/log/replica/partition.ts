@@ -169,10 +169,6 @@ export class Partition implements HostedGroup {
     return this.#ownLag.isCurrent
   }
 
-  get compactionSlot(): number {
-    return 0
-  }
-
   get rates(): RateHistory {
     return this.#rates
   }
@@ -243,6 +239,11 @@ export class Partition implements HostedGroup {
         : { batches: inMemory, nextOffset: inMemory.at(-1)?.endOffset ?? from }
     const read = { batches, nextOffset, logStart: this.logStart, highWatermark: this.highWatermark }
     return this.isCurrent ? read : { ...read, isPartial: true }
+  }
+
+  /** Errors: 'offset-trimmed', and the one with which the partition stopped. */
+  checkReadable(offset: number): void {
+    this.#records.check(offset)
   }
 
   /** See `CommittedRecords.offsetAt`. */
