@@ -65,7 +65,7 @@ export interface paths {
         };
         /**
          * Read a page of records from all partitions
-         * @description Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+         * @description Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readTopic"];
         put?: never;
@@ -129,7 +129,7 @@ export interface paths {
         };
         /**
          * Read a page of records
-         * @description Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
+         * @description Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readPage"];
         put?: never;
@@ -149,7 +149,7 @@ export interface paths {
         };
         /**
          * Read the value of one record as it was produced
-         * @description The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+         * @description The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readRecord"];
         put?: never;
@@ -169,7 +169,7 @@ export interface paths {
         };
         /**
          * List the latest record of each key
-         * @description All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`.
+         * @description All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readTable"];
         put?: never;
@@ -217,7 +217,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, one JSON object per line
-         * @description Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
+         * @description Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["streamTopic"];
         put?: never;
@@ -237,7 +237,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, as server-sent events
-         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["followEvents"];
         put?: never;
@@ -257,7 +257,7 @@ export interface paths {
         };
         /**
          * Subscribe over WebSocket: each text frame is one record as JSON
-         * @description A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`.
+         * @description A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["subscribeTopic"];
         put?: never;

@@ -4,7 +4,6 @@ import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { NO_VALUE, type KeyCondition } from '../../../services/log/port/keys.ts'
 import type { RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
-import { parseSelection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../../service/caller.ts'
 import { findIndexedTopic, readLatestValue } from '../../service/keys/latest-values.ts'
 import { readTablePage } from '../../service/keys/table.ts'
@@ -90,7 +89,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/keys',
       operationId: 'readTable',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'List the latest record of each key',
       description:
         'All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are ' +
@@ -118,7 +117,7 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
       const query = req.valid('query')
       const { items, ...rest } = await readTablePage(exchange, {
         topicName,
-        selection: parseSelection({ keyPrefixes: query.prefix ? [query.prefix] : [] }),
+        selection: query.prefix ? { keyPrefixes: [query.prefix] } : undefined,
         pageToken: query.pageToken,
         recordsMax: query.limit ?? PAGE_RECORDS.default,
         bytesMax: query.maxBytes ?? PAGE_BYTES.default,

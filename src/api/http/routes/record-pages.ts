@@ -97,7 +97,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/records',
       operationId: 'readPage',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'Read a page of records',
       description:
         'Returns only committed records. A start position that was trimmed or does not exist yet is an error: the ' +
@@ -169,7 +169,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/records',
       operationId: 'readTopic',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'Read a page of records from all partitions',
       description:
         'Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the ' +
@@ -226,7 +226,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/records/{offset}',
       operationId: 'readRecord',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'Read the value of one record as it was produced',
       description:
         'The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.',

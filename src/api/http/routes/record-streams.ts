@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { jsonLine } from '../../../base/json-line.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
 import { recordsOf, type Chunk } from '../../service/read/chunk.ts'
+import { readNeed } from '../../service/read/key-readers.ts'
 import { READER_SCHEDULER } from '../../service/read/scheduler.ts'
 import { fromCursor } from '../../service/read/start-position.ts'
 import {
@@ -49,7 +50,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/stream',
       operationId: 'streamTopic',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'Read records as they arrive, one JSON object per line',
       description:
         'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the ' +
@@ -94,7 +95,7 @@ export const STREAM_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/events',
       operationId: 'followEvents',
       tags: ['records'],
-      access: 'read',
+      access: 'read-keys',
       summary: 'Read records as they arrive, as server-sent events',
       description:
         'For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that ' +
@@ -228,7 +229,7 @@ async function streamRecords(
   format: StreamFormat,
 ): Promise<void> {
   const { incoming, outgoing, options } = exchange
-  const ended = exchange.openStream()
+  const ended = exchange.openStream(readNeed(start.topic.name, start.selection))
   ended.throwIfAborted()
   // `ended` has reported a lost right before the subscription does.
   const wanted = { bytesMax: format.chunkBytesMax, ends, givesUp: false, onRevoked: () => {} }

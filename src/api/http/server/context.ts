@@ -106,9 +106,9 @@ export class Exchange extends ApiRequest {
   }
 
   /** Like `countStream`, and returns the signal of `interrupt` for the rest of the response. Errors: those of both. */
-  openStream(): AbortSignal {
+  openStream(need = this.need): AbortSignal {
     this.countStream()
-    const { signal, release } = this.interrupt(this.need)
+    const { signal, release } = this.interrupt(need)
     if (this.outgoing.destroyed) release()
     else this.outgoing.once('close', release)
     return signal

@@ -23,7 +23,7 @@ export const SUBSCRIBE_ROUTE = {
   path: '/v1/topics/{topic}/subscribe',
   operationId: 'subscribeTopic',
   tags: ['records'],
-  access: 'read',
+  access: 'read-keys',
   summary: 'Subscribe over WebSocket: each text frame is one record as JSON',
   description:
     'A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a ' +

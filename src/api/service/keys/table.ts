@@ -3,9 +3,10 @@ import type { Topic } from '../../../base/topic.ts'
 import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { decodeCursor, encodeCursor } from '../read/cursor.ts'
+import { allowedSelection, readNeed } from '../read/key-readers.ts'
 import { PageItems, type PageRequest } from '../read/page.ts'
 import { encodingTurn, PARTITION_BYTES } from '../read/scheduler.ts'
-import { readNeed, resolvePlan, type FreshnessOf } from '../read/start.ts'
+import { resolvePlan, type FreshnessOf } from '../read/start.ts'
 import { findIndexedTopic } from './latest-values.ts'
 
 /** A page ends after this much, even if it has found no value. */
@@ -38,16 +39,15 @@ interface TablePosition {
 
 /**
  * Reads a page of the latest values. All pages show the topic as it was at the first one, so following from the cursor misses no
- * change. Errors: 'invalid-cursor', 'topic-deleted', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.scan`.
+ * change. Errors: 'invalid-cursor', 'topic-deleted', and those of `allowedSelection`, `findIndexedTopic` and `LatestValues.scan`.
  */
 export async function readTablePage<Item extends string | Uint8Array>(
   caller: Caller,
   request: TableRequest<Item>,
 ): Promise<TablePage<Item>> {
-  const { topicName, selection, pageToken, encode } = request
+  const { topicName, pageToken, encode } = request
   const { meter, ports, account } = caller
-  const need = readNeed(topicName)
-  caller.authorize(need)
+  const selection = allowedSelection(caller, topicName, request.selection)
   const topic = await findIndexedTopic(caller, topicName)
   const start =
     pageToken === undefined
@@ -81,7 +81,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
     offset =
       part.batch?.records.find((record) => !page.add(encode(partition, record)))?.offset ?? part.nextOffset
   }
-  caller.authorizeAgain(need)
+  caller.authorizeAgain(readNeed(topicName, selection))
   const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, positions: ends, firstPartition: 0 })
   const nextPageToken = partition < ends.size ? `${partition}.${offset}.${cursor}` : undefined
   return { items: page.items, nextPageToken, cursor }

@@ -5,6 +5,7 @@ import type { StoredRecord } from '../../../services/log/port/record.ts'
 import { SELECTION_LEVEL } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { encodeCursor } from './cursor.ts'
+import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import {
   checkConnected,
@@ -17,7 +18,7 @@ import {
 } from './page.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
-import { readNeed, resolvePlan, type ReadTarget } from './start.ts'
+import { resolvePlan, type ReadTarget } from './start.ts'
 
 /** One partition of a page that is read backwards. */
 class Lane {
@@ -72,7 +73,7 @@ export async function readNewestPage<Item extends Encoded>(
 ): Promise<PartitionPage<Item>> {
   const { topic, selection, isWholeTopic } = target
   const { account } = caller
-  const need = readNeed(topic.name)
+  const need = readNeed(topic.name, selection)
   caller.authorize(need)
   requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Reading the newest records first')
   if (request.waitMs > 0)

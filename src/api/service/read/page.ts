@@ -6,16 +6,17 @@ import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { ReadResult, StartPosition } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
-import type { Selection } from '../../../services/log/port/selection.ts'
+import { matcherOf, type Selection } from '../../../services/log/port/selection.ts'
 import { ClientGone, type Caller, type Need } from '../caller.ts'
 import { ONE_BATCH, readerPlaces } from '../log-reads.ts'
 import type { ConnectionAccount } from '../resources/connection-account.ts'
 import { encodeCursor } from './cursor.ts'
+import { isKeyReader, readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
 import { parseFrom, type StartPlan } from './start-position.ts'
-import { readNeed, resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
+import { resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
 
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
 export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
@@ -101,10 +102,10 @@ export class PageItems<Item extends Encoded> {
  */
 export async function readRecord(
   caller: Caller,
-  { topic, plan }: ReadTarget,
+  { topic, plan, selection }: ReadTarget,
   freshnessOf: FreshnessOf,
 ): Promise<{ readonly record: StoredRecord; readonly batch: CommittedBatch }> {
-  const need = readNeed(topic.name)
+  const need = readNeed(topic.name, selection)
   caller.authorize(need)
   const [partition, position] = onlyPosition(plan)
   invariant(position.kind === 'offset', 'A record is read by its offset.')
@@ -118,11 +119,15 @@ export async function readRecord(
   caller.authorizeAgain(need)
   const [batch] = result.batches
   const record = batch?.records[batch.indexAt(offset)]
-  if (batch !== undefined && record?.offset === offset) return { record, batch }
+  const isSelected =
+    record?.offset === offset && (selection === undefined || matcherOf(selection).matches(record))
+  if (batch !== undefined && isSelected) return { record, batch }
+  // A caller with key grants gets one response for a record of another key and for a gap.
+  const foreign = isKeyReader(caller, topic.name) ? 'has a key that you may not read, or ' : ''
   if (result.nextOffset > offset)
     throw new SynodError(
       'record-removed',
-      `The record ${partition}@${offset} was compacted away or erased.`,
+      `The record ${partition}@${offset} ${foreign}was compacted away or erased.`,
       {
         hint: `Read the records after it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}`,
       },
@@ -144,7 +149,7 @@ export async function readPartitionPage<Item extends Encoded>(
   until: string | undefined,
 ): Promise<PartitionPage<Item>> {
   const { log } = caller
-  const need = readNeed(topic.name)
+  const need = readNeed(topic.name, selection)
   caller.authorize(need)
   const [partition, start] = onlyPosition(plan)
   const freshness = request.freshnessOf(partition)
@@ -217,7 +222,7 @@ export async function readTopicPage<Item extends Encoded>(
   request: PageRequest<Item>,
 ): Promise<TopicPage<Item>> {
   const { topic, cursor, selection } = target
-  const need = readNeed(topic.name)
+  const need = readNeed(topic.name, selection)
   caller.authorize(need)
   const positions = await resolvePlan(caller, target, request.freshnessOf, false)
   const first = cursor?.firstPartition ?? 0

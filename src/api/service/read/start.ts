@@ -2,11 +2,12 @@ import { requireLevel, SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Freshness, Log } from '../../../services/log/port/log.ts'
-import { parseSelection, SELECTION_LEVEL, type Selection } from '../../../services/log/port/selection.ts'
-import type { Caller, Need } from '../caller.ts'
+import { SELECTION_LEVEL, type Selection } from '../../../services/log/port/selection.ts'
+import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
 import { findPartition, findTopic } from '../topics.ts'
 import type { Cursor } from './cursor.ts'
+import { allowedSelection, readNeed } from './key-readers.ts'
 import { PositionSearch } from './position-search.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 import { cursorIn, isCursor, parseFrom, type StartPlan } from './start-position.ts'
@@ -54,15 +55,10 @@ export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | '
   readonly reset?: ReadReset | undefined
 }
 
-export function readNeed(topicName: string): Need {
-  return { rule: 'read', topic: topicName }
-}
-
-/** Errors: 'partition-not-found', 'upgrade-unfinished', and those of `Caller.authorize`, `parseSelection`, `findTopic` and `parseFrom`. */
+/** Errors: 'partition-not-found', 'upgrade-unfinished', and those of `allowedSelection`, `findTopic` and `parseFrom`. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
   const { topicName, from, fallback } = request
-  caller.authorize(readNeed(topicName))
-  const selection = request.selection && parseSelection(request.selection)
+  const selection = allowedSelection(caller, topicName, request.selection)
   // An older broker would ignore the selection, and return all records.
   if (selection !== undefined)
     requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Selecting records')
@@ -90,7 +86,7 @@ export async function resolveStart(
   freshnessOf?: FreshnessOf,
 ): Promise<ReadStart> {
   const { topic, isWholeTopic, selection } = target
-  caller.authorize(readNeed(topic.name))
+  caller.authorize(readNeed(topic.name, selection))
   return { topic, isWholeTopic, selection, positions: await resolvePlan(caller, target, freshnessOf) }
 }
 

@@ -6,8 +6,9 @@ import { offsetAfterTrim, UNREADABLE_MS_MAX } from '../log-reads.ts'
 import { encodeCursor } from './cursor.ts'
 import type { Chunk } from './chunk.ts'
 import { TopicFollower, type FollowOptions } from './follower.ts'
+import { readNeed } from './key-readers.ts'
 import type { StartPlan } from './start-position.ts'
-import { readNeed, resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
+import { resolveStart, type FreshnessOf, type ReadStart, type ReadTarget } from './start.ts'
 
 export interface SubscriptionOptions extends Pick<FollowOptions, 'bytesMax' | 'turnRecords'> {
   /** The offset at which each partition stops. Without it, the subscription follows forever. */
@@ -45,7 +46,7 @@ export class TopicSubscription {
     this.#isWholeTopic = isWholeTopic
     this.#positions = new Map(positions)
     this.#follower = this.#follow(topic)
-    this.#unwatch = caller.watch(readNeed(topic.name), {
+    this.#unwatch = caller.watch(readNeed(topic.name, selection), {
       end: (error) => {
         this.stop()
         options.onRevoked(error)

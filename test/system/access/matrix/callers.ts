@@ -134,6 +134,14 @@ export async function startMatrix(t: TestContext): Promise<{ url: string; caller
       agent,
       credentials: () => send('POST /v1/tickets', {}, reader.key),
     },
+    withBearer(
+      'a token with read:orders/ada and join:mailer, of an admin key',
+      (await send('POST /v1/tokens', { grants: ['read:orders/ada', 'join:mailer'] }, admin.key)).token,
+    ),
+    withBearer(
+      'a token with produce:orders/ada, of an admin key',
+      (await send('POST /v1/tokens', { grants: ['produce:orders/ada'] }, admin.key)).token,
+    ),
   )
   t.after(() => callers.forEach((caller) => caller.agent.destroy()))
   return { url, callers }

@@ -32,10 +32,11 @@ const { messages } = parse(readFileSync('openapi/asyncapi.yaml', 'utf8')).compon
 type Row = readonly [name: string, ask: (url: string, caller: MatrixCaller) => Promise<number>]
 
 function operationRow(name: string, method: string, template: string): Row {
-  const path = template.replaceAll(/\{(\w+)\}/g, (_, parameter: string) => NAMES[parameter]!)
+  const withRecordKey = template.replace('{topic}/keys/{key}', '{topic}/keys/ada')
+  const path = withRecordKey.replaceAll(/\{(\w+)\}/g, (_, parameter: string) => NAMES[parameter]!)
   if (path.endsWith('/ws') || path.includes('/subscribe'))
     return [name, (url, caller) => askSocket(url + path, caller)]
-  const search = /\/(?:next|fetch)$/.test(path) ? '?wait=0' : ''
+  const search = /\/(?:next|fetch)$/.test(path) ? '?wait=0' : name === 'produceRecord' ? '?key=ada' : ''
   return [name, (url, caller) => askHttp(method, url + path + search, caller)]
 }
 

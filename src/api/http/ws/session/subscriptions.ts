@@ -8,8 +8,9 @@ import { GroupSubscription } from '../../../service/groups/subscription.ts'
 import type { MemberEvent, WorkerAck, WorkerEnding } from '../../../service/groups/worker.ts'
 import { granted, type Credit } from '../../../service/read/credit.ts'
 import type { Chunk } from '../../../service/read/chunk.ts'
+import { someKeysNeed } from '../../../service/read/key-readers.ts'
 import { fromCursor } from '../../../service/read/start-position.ts'
-import { findTarget, readNeed, resumeStart } from '../../../service/read/start.ts'
+import { findTarget, resumeStart } from '../../../service/read/start.ts'
 import { positionList, progressOf, TopicSubscription } from '../../../service/read/subscription.ts'
 import { draining } from '../../../service/service.ts'
 import { topicIdentity } from '../../../service/topics.ts'
@@ -54,7 +55,7 @@ export interface SessionSubscription {
 }
 
 export function subscribeNeed(topic: string, group: string | undefined): Need {
-  return group === undefined ? readNeed(topic) : consumeNeed({ topic, group })
+  return group === undefined ? someKeysNeed(topic) : consumeNeed({ topic, group })
 }
 
 /** Each seek or trim starts a new epoch. A seek also starts a new flow, so no record of the old position can follow it. */

@@ -1,0 +1,81 @@
+import { isUtf8 } from 'node:buffer'
+
+import { SynodError } from '../../../base/errors.ts'
+import { grantedKeys, may } from '../../../services/access/grants.ts'
+import { bytesOfPattern, patternOfKey, type KeyPattern } from '../../../services/access/key-patterns.ts'
+import {
+  parseSelection,
+  selectedKeys,
+  selectionOfKeys,
+  type Selection,
+} from '../../../services/log/port/selection.ts'
+import type { Caller, Need } from '../caller.ts'
+
+// The rules for a caller that may read only some keys of a topic. Its grants become the selection of its read, and what a
+// read needs follows from its selection. So a read that has lost its selection on the way needs the whole topic.
+
+/** What a read needs before its selection is known. It allows no record yet. */
+export function someKeysNeed(topicName: string): Need {
+  return { rule: 'read-keys', topic: topicName }
+}
+
+/** What a caller needs to get all records of this selection. */
+export function readNeed(topicName: string, selection?: Selection): Need {
+  const keys = selection === undefined ? [] : patternsOfSelection(selection)
+  return keys.length === 0
+    ? { rule: 'read', topic: topicName }
+    : { rule: 'read-keys', topic: topicName, keys }
+}
+
+/** For a caller that has met `someKeysNeed`. */
+export function isKeyReader({ principal }: Caller, topicName: string): boolean {
+  return !may(principal.grants, 'read', topicName)
+}
+
+/**
+ * Checks the selection that a caller has sent. If it has key grants and names no keys, it gets those of its grants.
+ * Errors: 'invalid-parameter', and those of `Caller.authorize`.
+ */
+export function allowedSelection(
+  caller: Caller,
+  topicName: string,
+  given: Selection | undefined,
+): Selection | undefined {
+  caller.authorize(someKeysNeed(topicName))
+  const asked = given && parseSelection(given)
+  if (!isKeyReader(caller, topicName)) return asked
+  const namesKeys = asked !== undefined && patternsOfSelection(asked).length > 0
+  const selection = namesKeys
+    ? asked
+    : parseSelection({
+        ...asked,
+        ...selectionOfPatterns(grantedKeys(caller.principal.grants, 'read', topicName)),
+      })
+  caller.authorize(readNeed(topicName, selection))
+  return selection
+}
+
+function patternsOfSelection(selection: Selection): KeyPattern[] {
+  const { keyPrefixes = [] } = selection
+  return [
+    ...selectedKeys(selection).map(patternOfKey),
+    ...keyPrefixes.map((prefix) => `${patternOfKey(prefix)}*`),
+  ]
+}
+
+function selectionOfPatterns(patterns: readonly KeyPattern[]): Selection {
+  const isPrefix = (pattern: KeyPattern) => pattern.endsWith('*')
+  const binary = patterns.find((pattern) => isPrefix(pattern) && !isUtf8(bytesOfPattern(pattern)))
+  if (binary !== undefined)
+    throw new SynodError(
+      'invalid-parameter',
+      `Your grant for the keys ${binary} has a prefix that is not UTF-8, which no read can select.`,
+      {
+        hint: 'Name the keys that you want, with `key` or `keyBase64`.',
+      },
+    )
+  return {
+    ...selectionOfKeys(patterns.filter((pattern) => !isPrefix(pattern)).map(bytesOfPattern)),
+    keyPrefixes: patterns.filter(isPrefix).map((pattern) => Buffer.from(bytesOfPattern(pattern)).toString()),
+  }
+}
