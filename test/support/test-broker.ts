@@ -47,11 +47,11 @@ export function emptyDisk(): TestDisk {
 }
 
 /** Takes a backup of the disk. */
-export function copyOf({ journal, index, identity, notes }: TestDisk): TestDisk {
+export function copyOf({ journal, index, keys, identity, notes }: TestDisk): TestDisk {
   return {
     journal: journal.copy(),
     index: index.copy(),
-    keys: new MemoryDerivedDatabase(),
+    keys: keys.copy(),
     identity,
     notes: notes.copy(),
   }

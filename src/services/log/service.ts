@@ -3,6 +3,7 @@ import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import { INDEXED_OFFSETS } from './keys/indexed-offsets.ts'
 import { Indexer } from './keys/indexer.ts'
 import { KeyLog } from './keys/key-log.ts'
 import type { LatestValues } from './port/keys.ts'
@@ -32,7 +33,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
   const pace = paceReads && ((byteCount: number) => paceReads(byteCount, 'disk'))
   const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
-  const scanner = new Scanner(tools)
+  const scanner = new Scanner(tools, INDEXED_OFFSETS)
   const indexer = new Indexer(node, batches.loads, fullDisk)
   const records = recordsKind({
     batches,

@@ -58,6 +58,10 @@ export class MemoryDerivedDatabase implements DerivedDatabase {
   }
 
   async close(): Promise<void> {}
+
+  copy(): MemoryDerivedDatabase {
+    return Object.assign(new MemoryDerivedDatabase(), { rows: this.rows?.copy() })
+  }
 }
 
 /** The persistent state of an in-memory store. Open it again to simulate a restart. */

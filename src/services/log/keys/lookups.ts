@@ -58,9 +58,9 @@ export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder)
     let byteCount = 0
     // A key that repeats within the part needs only one seek. The map is in the order of the offsets.
     const candidates = new Map<string, EncodedRecord>()
-    for (const record of read.batches.flatMap((batch) => encodedRecords(batch))) {
+    for (const record of read.batches.flatMap((batch) => encodedRecords(batch, fromOffset))) {
       const key = keyOfRecord(record.bytes)
-      if (record.offset < fromOffset || key === undefined || matcher?.matchesKey(key) === false) continue
+      if (key === undefined || matcher?.matchesKey(key) === false) continue
       if (record.offset >= untilOffset || candidates.size >= recordsMax || byteCount >= bytesMax) {
         nextOffset = Math.min(record.offset, untilOffset)
         break
@@ -171,8 +171,8 @@ class View {
   /** Undefined if the record is gone. Compaction and erasure then have removed the older records of its key too. */
   async recordAt(offset: number, key: Buffer): Promise<EncodedRecord | undefined> {
     const [batch] = (await this.read(offset, { recordsMax: 1, bytesMax: 1 })).batches
-    const record = batch && encodedRecords(batch)[batch.indexAt(offset)]
-    if (record?.offset !== offset) return undefined
+    const [record] = batch === undefined ? [] : encodedRecords(batch, offset, offset + 1)
+    if (record === undefined) return undefined
     if (keyOfRecord(record.bytes)?.equals(key) !== true) this.contradicts('A row leads to another key.')
     return record
   }

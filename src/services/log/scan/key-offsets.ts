@@ -1,3 +1,4 @@
+import type { Holder } from '../../../base/pools/holder.ts'
 import type { Partition } from '../replica/partition.ts'
 
 export interface KeyOffsetsQuery {
@@ -7,6 +8,7 @@ export interface KeyOffsetsQuery {
   readonly high: number
   readonly isBackward: boolean
   readonly countMax: number
+  readonly holder?: Holder | undefined
 }
 
 /** What a scan needs from an index of keys. The scan reads each offset and compares the key, so stale rows do no harm. */

@@ -128,7 +128,8 @@ class Walk {
     while (this.#index !== undefined && scan.position !== goal && !scan.isOver) {
       const [low, high] = isBackward ? [goal, scan.position] : [scan.position, goal]
       const countMax = Math.max(CANDIDATES.min, Math.min(CANDIDATES.max, scan.recordsLeft))
-      const query = { keys: selectedKeys(this.#request.selection!), low, high, isBackward, countMax }
+      const { selection, holder } = this.#request
+      const query = { keys: selectedKeys(selection!), low, high, isBackward, countMax, holder }
       const offsets = await this.#index.find(this.#partition, query)
       if (offsets === undefined) return
       if ((await this.#lookAtEach(offsets, true)) && offsets.length < countMax) scan.position = goal
