@@ -11,6 +11,7 @@ const PROGRAMS = {
     groups: ['test/sim/groups/main', 'the same with consumer groups and their workers'],
     compaction: ['test/sim/compaction/main', 'the same with a partition that is compacted and erased'],
     keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
+    registers: ['test/sim/registers/main', 'the same with latest values and conditional writes'],
   },
   stress: {
     chaos: [

@@ -57,6 +57,10 @@ export class FaultyDatabase implements KeyValue {
     return this.unsafe.length
   }
 
+  get pairCount(): number {
+    return this.live.pairCount
+  }
+
   batch(given: readonly WriteOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     const { timing, unsafe, options } = this
     if (this.isDead) return new Promise(() => {})

@@ -102,6 +102,11 @@ export class Disk {
     )
   }
 
+  /** The rows of the key indexes, as the running process sees them. */
+  get keyRowCount(): number {
+    return (this.openKeys ?? this.keys?.contents)?.pairCount ?? 0
+  }
+
   private keysOf(user: DiskUser): DerivedDatabase {
     return {
       exists: async () => this.keys !== undefined,

@@ -41,6 +41,7 @@ type BrokerRule =
   | 'answer'
   | 'revocation'
   | 'compaction'
+  | 'register'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */
 export const GROUP_RULES = [
