@@ -39,7 +39,7 @@ export async function fitsLog(
  */
 export function isStale(head: Head, { partition: { logStart, compactionSlot } }: KeyIndex): boolean {
   const trimmed = logStart - head.fromOffset
-  return head.compactionSlot !== compactionSlot || (trimmed > 0 && trimmed >= head.untilOffset - logStart)
+  return head.compactionSlot < compactionSlot || (trimmed > 0 && trimmed >= head.untilOffset - logStart)
 }
 
 /**

@@ -9,7 +9,7 @@ import type { AppendReceipt, Freshness } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { diskFull, freshEnough, mapDamage } from '../record-calls.ts'
 import { batchBody, committedBatch, sparseBatch } from '../records/committed-batch.ts'
-import { peekBatch } from '../records/record-batch.ts'
+import { checkBatch, peekBatch } from '../records/record-batch.ts'
 import { Partition } from '../replica/partition.ts'
 import { appendIf, type ConditionalAppend } from './conditional-append.ts'
 import { indexBehind, KeyIndex } from './key-index.ts'
@@ -35,6 +35,7 @@ const APPEND_IF: Codec<ConditionalAppend> = {
   decode(options, batch) {
     const [acks, timeoutMs, pairs] = APPEND_OPTIONS.parse(options)
     const conditions = pairs.map(([key, expected]) => ({ key: Buffer.from(key, 'base64'), expected }))
+    checkBatch(batch)
     return { batch, acks, timeoutMs, conditions }
   },
 }

@@ -3,6 +3,7 @@ import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { REFUSALS, type Waiting } from '../../../replication/replica/proposals.ts'
+import { isCompactionStep } from '../records/compaction-steps.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import { eachKey, keyText } from './batch-keys.ts'
 
@@ -77,7 +78,7 @@ export class KeyWatches {
     const entries = undecided()
     const touched = new Set<string>()
     const note = ({ kind, body }: Pick<Entry, 'kind' | 'body'>) => {
-      if (kind !== ENTRY_KIND.DATA) return
+      if (kind !== ENTRY_KIND.DATA || isCompactionStep(body)) return
       for (const key of this.#keysOf(body)) if (this.#byKey.has(key)) touched.add(key)
     }
     entries?.forEach(note)
