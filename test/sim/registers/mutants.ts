@@ -51,7 +51,7 @@ export const REGISTER_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'deposed-leader-refuses',
     about: 'A leader reports a failed condition without asking a majority whether it still leads.',
-    swarm: { ...CHURN, partitionEveryMs: 500 },
+    swarm: { ...CHURN, crashEveryMs: Infinity, resignEveryMs: Infinity, heartbeatMs: 80, suspectMs: 250 },
     install: skipBarriers(({ canServeReads }) => canServeReads),
   },
   {

@@ -11,9 +11,11 @@ import type { SimulatedBroker } from '../brokers/broker/broker.ts'
 import { rejectionOf } from '../brokers/broker/connection.ts'
 import type { Clients } from '../brokers/clients/clients.ts'
 import { sleep, type BrokersContext } from '../brokers/context.ts'
+import { changesMembers } from '../brokers/swarm.ts'
 import type { Workload } from '../brokers/world.ts'
-import { beginFaults, crash, type Fault } from '../harness/faults.ts'
+import { beginFaults } from '../harness/faults.ts'
 import { PROGRESS_MAX_MS, type Runner } from '../harness/runner.ts'
+import { leaderFaults } from './faults.ts'
 import { KEY_PREFIX, type RegisterOracle, type Write } from './oracle.ts'
 
 const TOPIC = 'registers'
@@ -23,7 +25,10 @@ const ATTEMPTS_MAX = 4
 const CREATED_MAX_MS = 120_000
 /** No jump of a clock makes a partition forget an idempotency key. */
 const DEDUP = { dedupWindowMs: 7 * 24 * 3_600_000 }
-const CONFIGS: readonly Partial<TopicConfig>[] = [{ keyIndex: true }]
+const CONFIGS: readonly Partial<TopicConfig>[] = [
+  { keyIndex: true },
+  { cleanup: 'compact', compactWithinMs: 1_000, tombstoneMs: 1_000 },
+]
 
 interface Parts {
   readonly runner: Runner
@@ -59,7 +64,16 @@ export class RegistersWorkload implements Workload {
       }
       if (!isCompacted(topic.config) && random.chance(0.2)) this.#repeat(random, 700, () => this.#rebuild())
     })
-    beginFaults(this.#faults(), this.#context, random.fork('faults'), injected)
+    const { swarm } = this.#context
+    // An operator may drain a broker, which prevents new topics until the fault phase is over.
+    if (swarm.isFormedFirst && !changesMembers(swarm))
+      await this.#parts.runner.until(CREATED_MAX_MS, () => (this.#topic ? undefined : 'the topic is missing'))
+    beginFaults(
+      leaderFaults(() => this.#topic, random),
+      this.#context,
+      random.fork('faults'),
+      injected,
+    )
   }
 
   async finish(): Promise<void> {
@@ -70,20 +84,6 @@ export class RegistersWorkload implements Workload {
     await runner.until(2 * PROGRESS_MAX_MS, whyBusy)
     oracle.finish(this.#context.judge)
     await runner.until(PROGRESS_MAX_MS, () => this.#whyNotSwept(), 'idle')
-  }
-
-  #faults(): Fault<BrokersContext, SimulatedBroker>[] {
-    const leaders = () =>
-      [...this.#context.brokers.values()].filter(({ process }) =>
-        this.#topic?.partitions.some(
-          ({ group }) => process?.composition.node.registry.replica(group)?.isLeader,
-        ),
-      )
-    const inject: Fault<BrokersContext, SimulatedBroker>['inject'] = (tools) => {
-      if (leaders().length > 0) crash(tools, tools.random.pick(leaders()))
-    }
-    const everyMs = this.#parts.random.pick([800, 2_000, Infinity])
-    return [{ name: 'crash a leader of registers', everyMs: () => everyMs, inject }]
   }
 
   async #create(): Promise<Topic> {
