@@ -24,6 +24,7 @@ export class Client {
 export interface Answered {
   readonly status: number
   readonly body: Record<string, unknown>
+  readonly etag?: string | undefined
 }
 
 /** 'unknown' when no answer came. */
@@ -31,7 +32,8 @@ export async function ask(url: string, init: RequestInit): Promise<Answered | 'u
   try {
     const response = await fetch(url, { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) })
     const text = await response.text()
-    return { status: response.status, body: text === '' ? {} : (JSON.parse(text) as Record<string, unknown>) }
+    const body = text === '' ? {} : (JSON.parse(text) as Record<string, unknown>)
+    return { status: response.status, body, etag: response.headers.get('etag') ?? undefined }
   } catch (error) {
     const { cause } = error as { cause?: { code?: string } }
     // The connection was refused, so the request had no effect.

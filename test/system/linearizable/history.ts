@@ -3,11 +3,13 @@ import { once } from 'node:events'
 
 /** A request and its result, in the format of checker/models.go. */
 export interface Observation {
-  readonly action: 'create' | 'delete' | 'get' | 'append' | 'end'
+  readonly action: 'create' | 'delete' | 'get' | 'append' | 'end' | 'set'
   /** With 'unknown', it may have taken effect, or may still do so. */
-  readonly outcome: 'created' | 'existed' | 'done' | 'found' | 'absent' | 'unknown'
+  readonly outcome: 'created' | 'existed' | 'done' | 'found' | 'absent' | 'changed' | 'unknown'
   readonly id?: string
   readonly offset?: number
+  /** The id that a register must have for a conditional `set`. */
+  readonly expected?: string
 }
 
 /** The return time of an operation with an unknown outcome. */

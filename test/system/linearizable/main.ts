@@ -14,20 +14,24 @@ import { call, json } from '../api.ts'
 import { Client } from './client.ts'
 import { EndClients } from './end-clients.ts'
 import { History } from './history.ts'
+import { RegisterClients } from './register-clients.ts'
 import { TopicClients } from './topic-clients.ts'
 
 /**
- * Checks with Porcupine (Go) that topic operations and linearizable reads of partition ends are linearizable under
- * kills, pauses and network partitions.
+ * Checks with Porcupine (Go) that topic operations, linearizable reads of partition ends, and the values of keys with
+ * conditional writes are linearizable under kills, pauses and network partitions.
  * Usage: `npm run stress -- linearizable --minutes 2 [--brokers 3] [--seed S] [--keep]`.
  */
 const CHECKER = fileURLToPath(new URL('../../../../test/system/linearizable/checker', import.meta.url))
 const TOPIC = 'ends'
+const KEYED_TOPIC = 'registers'
 const PARTITIONS = 4
 const NAMES = 4
 const TOPIC_CLIENTS = 5
 const APPENDERS = 4
 const LOOKERS = 4
+const KEYS = 6
+const REGISTER_CLIENTS = 6
 const DURATION_MS = { min: 1_500, max: 5_000 }
 const QUIET_MS = { min: 1_000, max: 3_000 }
 const HEAL_MS_MAX = 90_000
@@ -75,18 +79,27 @@ async function load(
   brokers: number,
   faultsMs: number,
   random: Random,
-): Promise<readonly { readonly kind: 'topic' | 'end'; readonly path: string }[]> {
+): Promise<readonly { readonly kind: 'topic' | 'end' | 'register'; readonly path: string }[]> {
   const cluster = await ChaosCluster.start({ folder, brokers })
   try {
     const { urls } = cluster
-    await within(30_000, async () => {
-      const { status } = await call(urls[0]!, `/v1/topics/${TOPIC}`, json('PUT', { partitions: PARTITIONS }))
-      if (status !== 200 && status !== 201)
-        throw new Error(`Creating the topic failed with status ${status}.`)
-    })
-    const [topics, ends] = [
+    for (const [name, config] of [
+      [TOPIC, {}],
+      [KEYED_TOPIC, { cleanup: 'compact', compactWithinMs: 5_000 }],
+    ] as const)
+      await within(30_000, async () => {
+        const { status } = await call(
+          urls[0]!,
+          `/v1/topics/${name}`,
+          json('PUT', { partitions: PARTITIONS, config }),
+        )
+        if (status !== 200 && status !== 201)
+          throw new Error(`Creating the topic failed with status ${status}.`)
+      })
+    const [topics, ends, registers] = [
       new History(join(folder, 'topics.jsonl')),
       new History(join(folder, 'ends.jsonl')),
+      new History(join(folder, 'registers.jsonl')),
     ]
     const topicClients = new TopicClients(topics, { urls, random: random.fork('topics'), names: NAMES })
     const endClients = new EndClients(ends, {
@@ -96,7 +109,14 @@ async function load(
       random: random.fork('ends'),
       appendsMax: 1_000,
     })
+    const registerClients = new RegisterClients(registers, {
+      urls,
+      topic: KEYED_TOPIC,
+      keys: KEYS,
+      random: random.fork('registers'),
+    })
     const running = [
+      ...Array.from({ length: REGISTER_CLIENTS }, () => registerClients.run(new Client())),
       ...Array.from({ length: TOPIC_CLIENTS }, () => topicClients.run(new Client())),
       ...Array.from({ length: APPENDERS }, (_, index) =>
         endClients.append(new Client(), `appender-${index}`),
@@ -107,13 +127,15 @@ async function load(
     await untilInSync(urls, TOPIC, { replicas: Math.min(brokers, 3), timeoutMs: HEAL_MS_MAX })
     topicClients.stop()
     endClients.stop()
+    registerClients.stop()
     await Promise.all(running)
     const { stored, absent } = await endClients.resolveUnknown()
-    await Promise.all([topics.close(), ends.close()])
+    await Promise.all([topics.close(), ends.close(), registers.close()])
     console.log(`appends without an answer: ${stored} were stored, ${absent} were not`)
     return [
       { kind: 'topic', path: topics.path },
       { kind: 'end', path: ends.path },
+      { kind: 'register', path: registers.path },
     ]
   } finally {
     await cluster.stop()

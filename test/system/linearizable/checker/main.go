@@ -1,4 +1,4 @@
-// Checks the history of each object for linearizability: `checker topic|end HISTORY [TIMEOUT]`.
+// Checks the history of each object for linearizability: `checker topic|end|register HISTORY [TIMEOUT]`.
 // Exit code 0: all pass. 1: one fails, and a visualization is written next to the history. 3: one timed out.
 package main
 
@@ -15,7 +15,7 @@ import (
 
 func main() {
 	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: checker topic|end HISTORY [TIMEOUT]")
+		fmt.Fprintln(os.Stderr, "usage: checker topic|end|register HISTORY [TIMEOUT]")
 		os.Exit(2)
 	}
 	timeout := time.Minute

@@ -73,3 +73,24 @@ func TestEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestRegisters(t *testing.T) {
+	none, a := "", "a"
+	first := Operation{Client: 1, Action: "set", Outcome: "done", ID: a, Expected: &none, CallNs: 1, ReturnNs: 2}
+	cases := map[string]struct {
+		second Operation
+		code   int
+	}{
+		"replaced":         {Operation{Action: "set", Outcome: "done", ID: "b", Expected: &a}, 0},
+		"two winners":      {Operation{Action: "set", Outcome: "done", ID: "b", Expected: &none}, 1},
+		"lost":             {Operation{Action: "set", Outcome: "changed", ID: "b", Expected: &none}, 0},
+		"lost for nothing": {Operation{Action: "set", Outcome: "changed", ID: "b", Expected: &a}, 1},
+		"too old":          {Operation{Action: "get", Outcome: "found", ID: none}, 1},
+	}
+	for name, each := range cases {
+		each.second.Client, each.second.CallNs, each.second.ReturnNs = 2, 3, 4
+		if code := verdict(t, "register", []Operation{first, each.second}); code != each.code {
+			t.Errorf("%s: %d instead of %d", name, code, each.code)
+		}
+	}
+}

@@ -17,6 +17,8 @@ type Operation struct {
 	Offset   int    `json:"offset"`
 	CallNs   int64  `json:"callNs"`
 	ReturnNs int64  `json:"returnNs"`
+	// The id that a register must have for a conditional set.
+	Expected *string `json:"expected"`
 }
 
 // The id of a topic whose creation had an unknown outcome.
@@ -75,6 +77,25 @@ var endModel = porcupine.NondeterministicModel{
 	DescribeOperation: describe,
 }
 
+// registerModel: a key has the value with some id, or none (""). A set may demand an id, and else reports "changed".
+var registerModel = porcupine.NondeterministicModel{
+	Init: func() []interface{} { return []interface{}{""} },
+	Step: func(state, input, _ interface{}) []interface{} {
+		id, operation := state.(string), input.(Operation)
+		holds := operation.Expected == nil || *operation.Expected == id
+		switch {
+		case operation.Action == "get":
+			return when(id == operation.ID, id)
+		case operation.Outcome == "done":
+			return when(holds, operation.ID)
+		case operation.Outcome == "changed":
+			return when(!holds, id)
+		}
+		return append(when(holds, operation.ID), id)
+	},
+	DescribeOperation: describe,
+}
+
 func when(isLegal bool, next interface{}) []interface{} {
 	if !isLegal {
 		return nil
@@ -93,6 +114,8 @@ func modelOf(kind string) (porcupine.Model, error) {
 		return topicModel.ToModel(), nil
 	case "end":
 		return endModel.ToModel(), nil
+	case "register":
+		return registerModel.ToModel(), nil
 	}
 	return porcupine.Model{}, fmt.Errorf("There is no model %q.", kind)
 }
