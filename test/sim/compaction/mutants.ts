@@ -7,12 +7,15 @@ import { wrapping } from '../groups/mutants/mutant.ts'
 import { replaced } from '../harness/mutant.ts'
 
 const swarm = { ...FAST_IO, brokerCount: 3, isFormedFirst: true }
+/** Most of these bugs also keep the brokers busy, which says less. */
+const ignored = new Set(['idle'] as const)
 
 export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'keeps-first',
     about: 'A round notes the first offset of a key instead of the last.',
     swarm,
+    ignored,
     install: wrapping(
       LatestOffsets,
       'set',
@@ -23,6 +26,7 @@ export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
     name: 'activates-early',
     about: 'A round becomes active with its first batch of survivors.',
     swarm,
+    ignored,
     install: wrapping(Rounds, 'apply', (apply, rounds) => (step, at) => {
       apply(step, at)
       if (step.kind === 'copy')
@@ -52,6 +56,7 @@ export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
     name: 'early-tombstones',
     about: 'Tombstones expire although older records of their keys are left.',
     swarm,
+    ignored,
     install: wrapping(
       Rounds,
       'apply',
@@ -68,6 +73,7 @@ export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
     name: 'skips-erasure',
     about: 'An erasure reports its end without a round.',
     swarm,
+    ignored,
     install: wrapping(
       Round,
       'run',
@@ -78,6 +84,7 @@ export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
     name: 'stops-at-gap',
     about: 'A read that finds only a gap does not advance.',
     swarm,
+    ignored,
     install: () =>
       replaced(
         CommittedRecords.prototype,
