@@ -50,10 +50,8 @@ export function configError({ field, detail, hint }: ConfigProblem): SynodError 
 
 export function groupConfigDiffers(name: string, differences: readonly Difference[]): SynodError {
   const detail = `Group '${name}' exists with different settings (${describeDifferences(differences)}).`
-  const isMode = differences.some(({ field }) => field === 'mode')
-  const hint = isMode
-    ? 'The mode of a group cannot change. Omit the mode, or use another group name.'
-    : undefined
+  const fixed = differences.find(({ field }) => field === 'mode' || field === 'selection')?.field
+  const hint = fixed && `The ${fixed} of a group cannot change. Omit the ${fixed}, or use another group name.`
   return new SynodError('group-config-differs', detail, { hint, facts: { differences } })
 }
 

@@ -127,7 +127,8 @@ function allowedValues(setting: Setting): string {
 
 /** For example 'partitions: 1, not 3': the actual value, then the requested one. */
 export function describeDifferences(differences: readonly Difference[]): string {
+  const show = (value: unknown) => (typeof value === 'object' ? JSON.stringify(value) : String(value))
   return differences
-    .map(({ field, actual, asked }) => `${field}: ${String(actual)}, not ${String(asked)}`)
+    .map(({ field, actual, asked }) => `${field}: ${show(actual)}, not ${show(asked)}`)
     .join('; ')
 }

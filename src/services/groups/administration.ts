@@ -9,6 +9,7 @@ import {
   requireSettingsAt,
 } from './port/settings.ts'
 import type { GroupInfo, RecordAction, RecordState } from './port/status.ts'
+import { SELECTION_LEVEL } from '../log/port/selection.ts'
 import { groupNotFound, overloaded, requireVerdict } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/record-list.ts'
@@ -144,13 +145,15 @@ export class Administration {
     return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
 
-  async #createNew(ref: GroupRef, { mode = 'ordered', config, starts }: GroupSpec) {
+  async #createNew(ref: GroupRef, { mode = 'ordered', selection, config, starts }: GroupSpec) {
     const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
     if (problem !== undefined) throw configError(problem)
     await this.#host.ends.check(ref.topic, starts)
     await this.#checkCycle(ref.topic, config.deadLetterTopic)
     await this.#createShards()
     requireSettingsAt(this.#host.metadata.level, config)
+    if (selection !== undefined)
+      requireLevel(this.#host.metadata.level, SELECTION_LEVEL, 'A group with a selection')
     const { topicId, name, partitions } = groupKey(ref)
     const request = this.#host.newId()
     try {
@@ -160,6 +163,7 @@ export class Administration {
         topicId,
         name,
         mode,
+        selection,
         config,
         partitions,
         starts,

@@ -28,6 +28,8 @@ import { groupKey, type ShardRouter } from './shard-router.ts'
 const RETRY_SPREAD_MS = 250
 /** Meanwhile, the workers of a queue get the records of other partitions. */
 const UNREADABLE_DELAY_MS = 5_000
+/** A fetch asks again at once for this many leases whose records have all vanished. */
+const VANISHED_LEASES_MAX = 100
 
 /** One fetch of a client, across its attempts. */
 interface Fetch {
@@ -39,6 +41,7 @@ interface Fetch {
   readonly settle: readonly SettleCommand[]
   readonly deadlineMs: number
   ticket: number
+  scannedBytes: number
   /** The first reply. Once it is set, the settlements have taken effect. */
   reply: Omit<FetchReply, 'outcome'> | undefined
 }
@@ -105,6 +108,7 @@ export class Deliveries {
       settle,
       deadlineMs,
       ticket: 0,
+      scannedBytes: 0,
       reply: undefined,
     }
     const attempts = this.#attempts(fetch).catch((error: unknown) => {
@@ -117,7 +121,7 @@ export class Deliveries {
     const fetched = await unlessAborted(fetch, attempts)
     const bytes = fetched.records.reduce((sum, { batch }) => sum + batch.byteLength / batch.recordCount, 0)
     if (bytes > 0) this.#traffic.read(ref.topic.name, fetched.records.length, Math.round(bytes))
-    return fetched
+    return fetch.scannedBytes === 0 ? fetched : { ...fetched, scannedBytes: fetch.scannedBytes }
   }
 
   /** Waiting fetches resolve without records. */
@@ -129,13 +133,14 @@ export class Deliveries {
   async #attempts(fetch: Fetch): Promise<Fetched> {
     const { clock } = this.#host
     const isWanted = () => !this.#isStopped && fetch.options.signal?.aborted !== true
-    for (let count = 1; ; count++) {
+    for (let count = 1, vanished = 0; ;) {
       const outcome = await this.#attempt(fetch)
       if (outcome.kind === 'empty') return nothing(fetch.reply, outcome.why)
       const fetched = outcome.kind === 'granted' && isWanted() ? await this.#read(fetch, outcome) : undefined
       if (!isWanted()) break
-      if (fetched !== undefined) return fetched
-      if (count > 1 && clock.nowMs() >= fetch.deadlineMs) break
+      if (typeof fetched === 'object') return fetched
+      if (fetched === 'vanished' && ++vanished <= VANISHED_LEASES_MAX) continue
+      if (count++ > 1 && clock.nowMs() >= fetch.deadlineMs) break
       await sleep(clock, clock.random() * RETRY_SPREAD_MS)
       if (!isWanted()) break
     }
@@ -148,7 +153,7 @@ export class Deliveries {
     const sentAtMs = this.#host.clock.nowMs()
     const ticket = (fetch.ticket = inbox.open())
     try {
-      const { group, lost, outcome } = await this.#shards.limited(
+      const { group, lost, scannedBytes, outcome } = await this.#shards.limited(
         shard,
         this.#calls.fetch,
         {
@@ -165,6 +170,7 @@ export class Deliveries {
         ref,
       )
       fetch.reply ??= { group, lost }
+      if (scannedBytes !== undefined) fetch.scannedBytes += scannedBytes
       if (outcome.kind !== 'waiting') return shifted(outcome, sentAtMs)
       return await inbox.outcome(ticket, outcome.mailbox, options.signal)
     } finally {
@@ -173,7 +179,10 @@ export class Deliveries {
   }
 
   /** Undefined if the records were trimmed, or if the lease may already have ended. */
-  async #read({ ref, options, shard, reply }: Fetch, lease: Granted): Promise<Fetched | undefined> {
+  async #read(
+    { ref, options, shard, reply }: Fetch,
+    lease: Granted,
+  ): Promise<Fetched | 'vanished' | undefined> {
     const { clock, log, topics } = this.#host
     const { group, lost } = reply!
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
@@ -182,13 +191,15 @@ export class Deliveries {
     const content = await readLease(log, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // A repetition of the request at another broker may have read and delivered the records that failed here, or found no room.
-    const isPartial = failure !== undefined || !content.hasRoom
+    // A repetition of the request at another broker may have delivered the records that failed here, found no room, or are gone by now.
+    const isPartial = failure !== undefined || !content.hasRoom || content.gaps.length > 0
     const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
-    if (records.length < lease.attempts.length)
-      await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)
+    const isReleased =
+      records.length < lease.attempts.length &&
+      (await this.#releaseRest(ref, { ...base, runs: lease.runs }, content))
     if (failure !== undefined && records.length === 0) throw failure
+    if (isReleased && records.length === 0 && content.gaps.length > 0) return 'vanished'
     const terms = lease.terms ?? termsOf(group)
     // The two brokers' clocks can drift apart during a long wait.
     const leaseMs = Math.min(terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
@@ -206,12 +217,15 @@ export class Deliveries {
   }
 
   /** If this fails, the lease of the records expires. The token does not cover them, so they cannot be acknowledged. */
-  async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable }: LeaseContent) {
+  async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable, gaps }: LeaseContent) {
     const rest = { as: 'released', delayMs: UNREADABLE_DELAY_MS } as const
-    await Promise.all([
-      cut.length > 0 ? this.#send(ref, { ...base, release: cut }) : undefined,
+    const results = await Promise.all([
+      cut.length > 0
+        ? this.#send(ref, { ...base, release: cut, ...(gaps.length > 0 && { gaps }) })
+        : undefined,
       unreadable.length > 0 ? this.#send(ref, { ...base, runs: unreadable, rest }) : undefined,
     ]).catch(ignoreExpected)
+    return (results?.[0]?.settled ?? 0) > 0
   }
 
   /** A client with an idempotency key may already have repeated the fetch elsewhere, so its records stay leased. */

@@ -7,15 +7,19 @@ import { recordsBetween } from '../log/records/committed-batch.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { FetchReply } from './coordinator/fetch-protocol.ts'
 import type { Lease, RecordRun } from './machine/commands.ts'
+import { appendToRuns, type GrowingRun } from './machine/runs.ts'
+import { GROUP_LIMITS } from './port/settings.ts'
 import { outputSource } from './delivery-token.ts'
 
 /** The runs of a lease, split by what became of them. */
 export interface LeaseContent {
   readonly records: LeasedRecord[]
-  readonly read: RecordRun[]
-  /** They follow the last record that fits, or the last one of their run that could be read. */
+  readonly read: GrowingRun[]
+  /** They have vanished, or follow the last record that fits, or the last one of their run that could be read. */
   readonly cut: RecordRun[]
   readonly unreadable: RecordRun[]
+  /** The gaps that were met. They can reach beyond the lease. Their leased offsets are in `cut`. */
+  readonly gaps: RecordRun[]
   /** Why a record could not be read. */
   error: SynodError | undefined
   /** False if the client's share has ended the reading. */
@@ -41,6 +45,7 @@ export async function readLease(
     read: [],
     cut: [],
     unreadable: [],
+    gaps: [],
     error: undefined,
     hasRoom: true,
   }
@@ -49,37 +54,46 @@ export async function readLease(
   const failedPartitions = new Set<number>()
   let bytes = 0
   let runStart = 0
+  let isFull = false
+  /** Returns where the run goes on. An ordered delivery gives back all records behind one that it gives back. */
+  const passGap = (partition: number, from: number, to: number, runEnd: number): number => {
+    const end = Math.min(to, runEnd)
+    content.gaps.push([partition, from, to - from])
+    content.cut.push([partition, from, end - from])
+    isFull ||= group.mode === 'ordered'
+    return end
+  }
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
     const source = outputSource(shard, group.id, partition, lease.seekFences[index]!)
-    // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
-    const wanted = Math.min(count, limit - records.length)
-    let taken = 0
+    const end = first + count
+    let offset = first
     try {
-      while (taken < wanted && bytes <= bytesMax && content.hasRoom && !failedPartitions.has(partition)) {
-        const batch = await log.batchAt(topic, partition, first + taken, holder)
+      // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
+      while (offset < end && records.length < limit && !isFull && !failedPartitions.has(partition)) {
+        const batch = await log.batchAt(topic, partition, offset, holder)
+        const found = typeof batch === 'number' ? batch : batch.offsetOf(batch.indexAt(offset))
+        if (found > offset) offset = passGap(partition, offset, found, end)
+        if (typeof batch === 'number') continue
         const bytesBefore = bytes
-        for (const record of recordsBetween(batch, first + taken, first + wanted)) {
+        for (const record of recordsBetween(batch, offset, Math.min(end, offset + limit - records.length))) {
+          if (record.offset > offset && !isFull) offset = passGap(partition, offset, record.offset, end)
           bytes += record.value.length + Buffer.byteLength(record.key ?? '')
-          if (bytes > bytesMax && records.length > 0) break
-          records.push({
-            partition,
-            batch,
-            record,
-            attempt: lease.attempts[runStart + taken++]!,
-            source,
-            fence,
-          })
+          isFull ||= bytes > bytesMax && records.length > 0
+          isFull ||= !appendToRuns(content.read, partition, offset, GROUP_LIMITS.runsPerDelivery)
+          if (isFull) break
+          const attempt = lease.attempts[runStart + offset++ - first]!
+          records.push({ partition, batch, record, attempt, source, fence })
         }
         content.hasRoom = reserve?.(bytes - bytesBefore) ?? true
+        isFull ||= bytes > bytesMax || !content.hasRoom
       }
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       content.error = error
       failedPartitions.add(partition)
     }
-    const rest = taken === 0 && failedPartitions.has(partition) ? content.unreadable : content.cut
-    if (taken > 0) content.read.push([partition, first, taken])
-    if (taken < count) rest.push([partition, first + taken, count - taken])
+    const rest = offset === first && failedPartitions.has(partition) ? content.unreadable : content.cut
+    if (offset < end) rest.push([partition, offset, end - offset])
     runStart += count
   }
   return content

@@ -134,26 +134,40 @@ export class PartitionLog implements Log {
     }
   }
 
-  /** The batch that holds a committed record. It suits readers that take a few records at a time. Errors: as `read`. */
-  batchAt(topic: Topic, partition: number, offset: number, holder?: Holder): Promise<CommittedBatch> {
-    const fetch = () => this.#readCommitted(topic, partition, offset, { ...PAGE, holder })
+  /**
+   * The batch with the first record at or after a committed offset. In a gap, it may instead be a later offset, up to which
+   * there is no record. It suits readers that take a few records at a time. Errors: as `read`.
+   */
+  batchAt(
+    topic: Topic,
+    partition: number,
+    offset: number,
+    holder?: Holder,
+  ): Promise<CommittedBatch | number> {
+    const fetch = () => this.readCommitted(topic, partition, offset, { ...PAGE, holder })
     return this.#batches.batchAt(placementOf(topic, partition).group, offset, fetch)
   }
 
-  /** The time of a committed record, in epoch milliseconds. It loads no more than that record's batch. */
-  async appendedAtMs(topic: Topic, partition: number, offset: number): Promise<number> {
-    const [batch] = await this.#readCommitted(topic, partition, offset, { recordsMax: 1, bytesMax: 1 })
-    return batch!.appendedAtMs
+  /** The time of the first record at or after a committed offset, in epoch milliseconds. It loads only that record's batch. */
+  async appendedAtMs(topic: Topic, partition: number, offset: number): Promise<number | undefined> {
+    const { batches } = await this.readCommitted(topic, partition, offset, { recordsMax: 1, bytesMax: 1 })
+    return batches[0]?.appendedAtMsOf(batches[0].indexAt(offset))
   }
 
-  async #readCommitted(topic: Topic, partition: number, fromOffset: number, limits: ReadLimits) {
+  /** Reads from an offset that is known to be committed, so the result always advances. Errors: as `read`. */
+  async readCommitted(
+    topic: Topic,
+    partition: number,
+    fromOffset: number,
+    limits: ReadLimits & Pick<ReadRequest, 'selection' | 'scanBytesMax'>,
+  ): Promise<ReadResult> {
     const freshness = { consistency: 'local', afterOffset: fromOffset } as const
     const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
-    const { batches } = await this.read(request).catch((error: unknown) => {
+    const read = await this.read(request).catch((error: unknown) => {
       // The client did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
       throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
     })
-    if (batches.length > 0 && batches[0]!.baseOffset <= fromOffset) return batches
+    if (read.nextOffset > fromOffset) return read
     throw recordUnavailable(`Record ${partition}@${fromOffset}`)
   }
 

@@ -8,7 +8,8 @@ import {
   type ReadLimits,
 } from '../../../src/services/log/batches/batch-source.ts'
 import { BATCH_OVERHEAD_BYTES } from '../../../src/services/log/batches/offsets.ts'
-import { PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
+import { FOREIGN_MS_MAX, PAGES_MAX } from '../../../src/services/log/batches/page-cache.ts'
+import type { CommittedBatch } from '../../../src/services/log/port/record.ts'
 import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { batch, dataAt } from '../../replication/entries.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -134,12 +135,23 @@ test('readers of single records share one page from another broker, which the lo
   const at = (offset: number) =>
     source.batchAt(a.owner.group, offset, async () => {
       fetchCount++
-      return range(offset, 5).map((each) => committedBatch(entryFor(each).body, each))
+      const batches = range(offset, 5).map((each) => committedBatch(entryFor(each).body, each))
+      return { batches, nextOffset: offset + 5 }
     })
   const found = await Promise.all([0, 4, 1].map(at))
-  assert.deepEqual([found.map(({ baseOffset }) => baseOffset), fetchCount], [[0, 4, 1], 1])
+  assert.deepEqual([found.map((batch) => (batch as CommittedBatch).baseOffset), fetchCount], [[0, 4, 1], 1])
   await a.read(0)
   assert.deepEqual(loads, ['piece'])
+})
+
+test('a page from another broker is soon fetched again, because its records may have been erased', async () => {
+  const { source, clock, a } = open(4 * MIB)
+  const at = (...batches: CommittedBatch[]) =>
+    source.batchAt(a.owner.group, 0, async () => ({ batches, nextOffset: 9 }))
+  const first = await at(committedBatch(entryFor(0).body, 0))
+  assert.equal(await at(), first)
+  clock.nowMs += FOREIGN_MS_MAX + 1
+  assert.deepEqual([await at(), source.bytes], [9, 0])
 })
 
 test('a reader of single records uses the newest batches, unless they are trimmed', async () => {
@@ -147,7 +159,7 @@ test('a reader of single records uses the newest batches, unless they are trimme
   a.batches.expectReads()
   a.batches.add(entryFor(0), 0)
   const at = () => source.batchAt(a.owner.group, 0, () => Promise.reject(new Error('trimmed')))
-  assert.equal((await at()).baseOffset, 0)
+  assert.equal(((await at()) as CommittedBatch).baseOffset, 0)
   a.owner.appendedFrom = 1
   await assert.rejects(at(), /trimmed/)
 })

@@ -284,7 +284,7 @@ async function list(context: Exchange, name: GroupAddress, query: z.infer<typeof
   return ALREADY_SENT
 }
 
-/** Reads single records, or undefined for trimmed ones. Neighbours often fail together, so it keeps the last batch. */
+/** Reads single records, or undefined for those that are gone. Neighbours often fail together, so it keeps the last batch. */
 function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredRecord | undefined> {
   let last = { partition: -1, records: [] as readonly StoredRecord[] }
   return async ({ partition, offset }) => {
@@ -292,10 +292,16 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
     if (last.partition === partition && find() !== undefined) return find()
     const freshness = { consistency: 'local', afterOffset: offset } as const
     try {
-      const { batches } = await log.read({ topic, partition, freshness, fromOffset: offset, ...ONE_BATCH })
+      const { batches, nextOffset } = await log.read({
+        topic,
+        partition,
+        freshness,
+        fromOffset: offset,
+        ...ONE_BATCH,
+      })
       last = { partition, records: batches[0]?.records ?? [] }
       const record = find()
-      if (record !== undefined) return record
+      if (nextOffset > offset) return record
       // Reporting the record as trimmed would invite a dismissal.
       const detail = `Record ${partition}@${offset} cannot be read at the moment.`
       throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })

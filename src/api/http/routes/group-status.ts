@@ -55,7 +55,9 @@ const verdictSchema = z
   .openapi('GroupVerdict')
 const progressShape = {
   verdict: verdictSchema,
-  lag: count('Retained records that are neither acknowledged nor parked.'),
+  lag: count(
+    'Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.',
+  ),
   lagMs: count('The age of the oldest record that counts as lag, or 0.'),
   leased: count('Records that are running. Of a member, only the first in each partition counts.'),
   waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),

@@ -7,6 +7,7 @@ import { authorize } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
+import { parseSelection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../../service/caller.ts'
 import {
   findGroupRef,
@@ -35,6 +36,7 @@ import {
   configChange,
   count,
   partitionNumber,
+  selectionSchema,
   settingsShape,
   topicNameSchema,
 } from '../api/schemas.ts'
@@ -52,6 +54,7 @@ const groupSpecSchema = z
   .strictObject({
     mode: groupModeSchema.optional(),
     from: z.string().optional().describe(FROM_DOC),
+    selection: selectionSchema.optional(),
     config: configChangeSchema.optional(),
   })
   .openapi('GroupSpec')
@@ -64,6 +67,7 @@ export const headShape = { name: groupNameSchema, topic: topicNameSchema, mode: 
 export const definitionShape = {
   ...headShape,
   id: z.string().describe('Changes if the group is deleted and created again.'),
+  selection: selectionSchema.optional(),
   config: z.object(configShape).openapi('GroupConfig'),
 }
 const groupInfoSchema = z
@@ -122,7 +126,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       access: 'create-group',
       summary: 'Create a consumer group',
       description:
-        'The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and' +
+        'The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and' +
         ' `from` are not compared.',
       request: { params: groupParams, body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
       responses: {
@@ -133,13 +137,14 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { groups } = c.env.ports
-      const { mode, from, config } = c.req.valid('json')
+      const { mode, from, config, selection: asked = {} } = c.req.valid('json')
+      const selection = parseSelection(asked, 'invalid-field')
       const ref = await findGroupRef(c.env, c.req.valid('param'))
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const existing = await groups.find(ref)
       if (existing !== undefined) c.env.changes?.delete('from')
       const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
-      const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
+      const spec = { mode, selection, starts, config: await checkedConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
@@ -322,7 +327,8 @@ function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfo
 
 export function definitionJson(
   topic: string,
-  { name, id, mode, config, paused }: Omit<GroupInfo, 'positions'>,
+  { name, id, mode, selection, config, paused }: Omit<GroupInfo, 'positions'>,
 ) {
-  return { name, topic, id: String(id), mode, config, paused }
+  const selectionJson = selection as z.infer<typeof selectionSchema> | undefined
+  return { name, topic, id: String(id), mode, selection: selectionJson, config, paused }
 }

@@ -27,15 +27,7 @@ const CHUNK_BYTES_MAX = 256 * 1024
 /** Many libraries reply to a ping only when the application has read up to it. */
 const RECORDS_PER_PING = 10
 const ONLY_WITH_GROUP = ['mode', 'member'] as const
-const ONLY_WITHOUT_GROUP = [
-  'partition',
-  'consistency',
-  'redirect',
-  'key',
-  'keyBase64',
-  'keyPrefix',
-  'filter',
-] as const
+const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect'] as const
 
 const PARAMETERS = queryNamesOf(SUBSCRIBE_ROUTE)
 const LISTS = listNamesOf(SUBSCRIBE_ROUTE)
@@ -81,8 +73,9 @@ export async function prepareSubscription(
   checkGroupParameters(query)
   const style = styleOf(query)
   const { group, mode, member, from, partition } = query
+  const selection = selectionIn(query)
   if (group !== undefined) {
-    const target = await findGroupTarget(context, { topic: topicName, group, mode, member, from })
+    const target = await findGroupTarget(context, { topic: topicName, group, mode, member, from, selection })
     return (connection) => new SimpleSubscription(context, connection, groupSource(context, target, style))
   }
   const partitions = partition === undefined ? undefined : [partition]
@@ -91,7 +84,7 @@ export async function prepareSubscription(
     partitions,
     from,
     fallback: 'latest',
-    selection: selectionIn(query),
+    selection,
   })
   const location = leaderAddress(context, query, target.topic, target.plan.keys())
   // WebSocket clients expect a ws: or wss: location.

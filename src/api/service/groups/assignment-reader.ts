@@ -2,9 +2,10 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Assignment } from '../../../services/groups/port/groups.ts'
 import { creditBytesOf, recordsAllowed } from '../read/credit.ts'
-import { recordsOf, type Chunk } from '../read/chunk.ts'
+import { firstRecords, recordsOf, type Chunk } from '../read/chunk.ts'
 import { READER_SCHEDULER } from '../read/scheduler.ts'
 import { TopicSubscription } from '../read/subscription.ts'
+import type { GroupTarget } from './lookup.ts'
 import type { ConnectedWorker } from './worker.ts'
 
 /** Small, since a member without credit holds one. */
@@ -21,6 +22,8 @@ export interface AssignedPosition {
 interface ReaderListener<Position> {
   /** The reader has skipped the records between `fromOffset` and the position. */
   onTrimmed(position: Position, fromOffset: number): void
+  /** The member has no records between `fromOffset` and the position. */
+  onGap(position: Position, fromOffset: number): void
   /** The most records that may be sent now. The worker must be woken when it rises from 0. */
   recordsMax(): number
 }
@@ -32,6 +35,7 @@ interface ReaderListener<Position> {
 export class AssignmentReader<Position extends AssignedPosition> {
   readonly #worker: ConnectedWorker
   readonly #listener: ReaderListener<Position>
+  readonly #selection: GroupTarget['selection']
   #topic: Topic
   #positions: ReadonlyMap<number, Position> = new Map()
   #subscription: TopicSubscription | undefined
@@ -39,9 +43,14 @@ export class AssignmentReader<Position extends AssignedPosition> {
   /** The most records that the member has asked for at once. */
   #turnRecords = TURN_RECORDS_MIN
 
-  constructor(worker: ConnectedWorker, topic: Topic, listener: ReaderListener<Position>) {
+  constructor(
+    worker: ConnectedWorker,
+    { group, selection }: GroupTarget,
+    listener: ReaderListener<Position>,
+  ) {
     this.#worker = worker
-    this.#topic = topic
+    this.#topic = group.topic
+    this.#selection = selection
     this.#listener = listener
     worker.signal.addEventListener('abort', () => this.#subscription?.stop())
   }
@@ -82,7 +91,7 @@ export class AssignmentReader<Position extends AssignedPosition> {
   async #follow(owned: ReadonlyMap<number, Position>): Promise<void> {
     const worker = this.#worker
     const positions = new Map([...owned].map(([partition, { sentOffset }]) => [partition, sentOffset]))
-    const start = { topic: this.#topic, isWholeTopic: false, positions }
+    const start = { topic: this.#topic, isWholeTopic: false, positions, selection: this.#selection }
     const subscription = new TopicSubscription(worker.caller, start, {
       bytesMax: CHUNK_BYTES_MAX,
       // A member works on its partitions in parallel, so the backlog of one must not fill its buffer.
@@ -115,21 +124,29 @@ export class AssignmentReader<Position extends AssignedPosition> {
     const { partition, source, fence, nextOffset, attempt } = position.assignment
     await READER_SCHEDULER.enter(chunk.byteLength, worker.caller.account.turn)
     const isReady = () => this.#positions !== positions || this.#listener.recordsMax() > 0
-    while (position.sentOffset < chunk.nextOffset) {
+    const upTo = (count: number) => firstRecords({ ...chunk, fromOffset: position.sentOffset }, count)
+    while (position.sentOffset < chunk.nextOffset && this.#positions === positions) {
+      // A gap needs no credit.
+      this.#moveTo(position, upTo(0).nextOffset)
+      if (position.sentOffset === chunk.nextOffset) return
       const allowance = await worker.allowance(isReady)
       if (allowance === undefined || !worker.isOpen || this.#positions !== positions) return
       this.#turnRecords = Math.max(this.#turnRecords, allowance.records)
-      const fromOffset = position.sentOffset
-      const endOffset = Math.min(
-        chunk.nextOffset,
-        fromOffset + Math.min(allowance.records, this.#listener.recordsMax()),
-      )
-      const next = recordsOf({ ...chunk, fromOffset, nextOffset: endOffset })
+      const next = recordsOf(upTo(Math.min(allowance.records, this.#listener.recordsMax())))
       const records = next
         .slice(0, recordsAllowed(allowance, next.map(creditBytesOf), true))
         .map((record) => ({ partition, record, attempt: record.offset === nextOffset ? attempt : 1 }))
-      position.sentOffset += records.length
+      for (const { record } of records) {
+        this.#moveTo(position, record.offset)
+        position.sentOffset++
+      }
       worker.send(records, { source, fence })
     }
+  }
+
+  #moveTo(position: Position, offset: number): void {
+    const fromOffset = position.sentOffset
+    position.sentOffset = offset
+    if (offset > fromOffset) this.#listener.onGap(position, fromOffset)
   }
 }

@@ -101,7 +101,7 @@ async function fetchOrCreate(caller: Caller, ref: GroupRef, request: DeliveryReq
  * or its address.
  */
 export async function fetchCharged(
-  { ports, account }: Caller,
+  { ports, account, meter }: Caller,
   ref: GroupRef,
   request: Omit<FetchRequest, 'reserve'>,
 ): Promise<Fetched> {
@@ -111,7 +111,7 @@ export async function fetchCharged(
   const claim = account.claim('responses')
   const reserve = (byteCount: number): boolean => !account.isEnded && claim.take(byteCount)
   try {
-    return await ports.groups.fetch(ref, {
+    const fetched = await ports.groups.fetch(ref, {
       mode,
       worker,
       limit,
@@ -122,6 +122,8 @@ export async function fetchCharged(
       signal,
       reserve,
     })
+    if (fetched.scannedBytes !== undefined) meter.pay('readBytesPerSecond', fetched.scannedBytes)
+    return fetched
   } finally {
     claim.release()
   }

@@ -8,6 +8,7 @@ import {
   type LeaseTerms,
 } from '../../../services/groups/port/settings.ts'
 import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
+import { parseSelection, type Selection } from '../../../services/log/port/selection.ts'
 import { auditFirstUse } from '../audit.ts'
 import { hintUrl, type Caller, type Need } from '../caller.ts'
 import { parseFrom } from '../read/start-position.ts'
@@ -28,6 +29,8 @@ export interface FirstUse {
   readonly mode?: GroupMode | undefined
   /** Where a new group starts. An existing group ignores it. Default: earliest. */
   readonly from?: string | undefined
+  /** Without it, the worker accepts that of an existing group. */
+  readonly selection?: Selection | undefined
 }
 
 export interface JoinRequest extends GroupAddress, FirstUse {
@@ -40,6 +43,7 @@ export interface JoinRequest extends GroupAddress, FirstUse {
 export interface GroupTarget {
   readonly group: GroupRef & { readonly id: number }
   readonly mode: GroupMode
+  readonly selection: Selection | undefined
   readonly member: string | undefined
   readonly isResumed: boolean
   readonly terms: LeaseTerms
@@ -62,35 +66,45 @@ export function fullGroupId({ topic }: GroupRef, id: number): string {
 
 /**
  * Creates the group on first use, unless the worker has used it before: a new one would repeat all its work.
- * Errors: 'group-config-differs' if the group has another mode, and those of `Caller.authorize`, `findGroupRef` and
+ * Errors: 'group-config-differs' if the group has another mode or selection, and those of `Caller.authorize`, `findGroupRef` and
  * `createOnFirstUse`.
  */
 export async function findGroupTarget(caller: Caller, request: JoinRequest): Promise<GroupTarget> {
-  const { mode, member, id } = request
+  const { mode, from, member, id } = request
   caller.authorize(consumeNeed(request))
+  const selection = request.selection && parseSelection(request.selection)
   const ref = await findGroupRef(caller, request)
   const found = await caller.ports.groups.find(ref)
   if (id !== undefined && (found === undefined || fullGroupId(ref, found.id) !== id))
     throw new SynodError('group-not-found', `Group '${ref.name}' of topic '${ref.topic.name}' was deleted.`, {
       hint: 'To work in a new group with this name, start the worker again.',
     })
-  const differences = found === undefined || id !== undefined ? [] : groupDifferences({ mode }, found)
+  const differences =
+    found === undefined || id !== undefined ? [] : groupDifferences({ mode, selection }, found)
   if (differences.length > 0) throw groupConfigDiffers(ref.name, differences)
-  const group = found ?? (await createOnFirstUse(caller, ref, request))
+  const group = found ?? (await createOnFirstUse(caller, ref, { mode, from, selection }))
   const isResumed = id !== undefined
-  return { group: { ...ref, id: group.id }, mode: group.mode, member, isResumed, terms: group.config }
+  return {
+    group: { ...ref, id: group.id },
+    mode: group.mode,
+    selection: group.selection,
+    member,
+    isResumed,
+    terms: group.config,
+  }
 }
 
 /** Errors: 'group-not-found' if `autoCreateGroups` is off, and those of `resolvePositions` and `ConsumerGroups.create`. */
 export async function createOnFirstUse(
   caller: Caller,
   ref: GroupRef,
-  { mode, from }: FirstUse,
+  { mode, from, selection }: FirstUse,
 ): Promise<GroupInfo> {
   const { topic, name } = ref
   const path = `/v1/topics/${topic.name}/groups/${name}`
   if (!caller.options.autoCreateGroups) {
-    const body = mode === undefined ? '' : ` -d '{"mode":"${mode}"}'`
+    const spec = JSON.stringify({ mode, selection }).replaceAll("'", String.raw`'\''`)
+    const body = spec === '{}' ? '' : ` -d '${spec}'`
     throw new SynodError(
       'group-not-found',
       `Topic '${topic.name}' has no group '${name}', and autoCreateGroups is off.`,
@@ -99,7 +113,7 @@ export async function createOnFirstUse(
   }
   const starts = await resolvePositions(caller, topic, from)
   caller.authorize(consumeNeed({ topic: topic.name, group: name }))
-  const create = () => caller.ports.groups.create(ref, { mode, config: {}, starts })
+  const create = () => caller.ports.groups.create(ref, { mode, selection, config: {}, starts })
   return (await auditFirstUse(caller, { operationId: 'createGroup', path, fields: { mode, from } }, create))
     .group
 }

@@ -15,6 +15,7 @@ import type { RecordId } from '../../../services/groups/port/status.ts'
 import { progressOf, type ReadProgress } from '../read/subscription.ts'
 import { AssignmentReader, type AssignedPosition } from './assignment-reader.ts'
 import type { GroupTarget } from './lookup.ts'
+import { UnackedGaps } from './unacked-gaps.ts'
 import type {
   Acked,
   ConnectedWorker,
@@ -27,6 +28,8 @@ import type {
 const GENERATED_PREFIX = '_'
 /** The record that a client was working on is near its last ack, however many it has buffered. */
 const SUSPECTS_MAX = 50
+/** The gaps that a member remembers, divided among its partitions. */
+const GAPS_MAX = 4_000
 
 interface OwnedPartition extends AssignedPosition {
   /** `released` is final, even while the release is still on its way to the coordinator. */
@@ -34,7 +37,11 @@ interface OwnedPartition extends AssignedPosition {
   /** The highest durable position. */
   ackedOffset: number
   /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
-  gap: { readonly fromOffset: number; readonly logStart: number } | undefined
+  trimmed: { readonly fromOffset: number; readonly logStart: number } | undefined
+  /** A position that reaches a gap moves on to the next record, so that a silence counts against that record. */
+  readonly gaps: UnackedGaps
+  /** A commit that only passes a gap is on its way. */
+  isPassing: boolean
 }
 
 /** A member of an ordered group: tracks its partitions, and turns the client's acks into commits. */
@@ -55,14 +62,19 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
   /** A client that never learned its generated id cannot rejoin under it. */
   #canRejoin: boolean
 
-  constructor(worker: ConnectedWorker, { group, member, isResumed }: GroupTarget) {
+  constructor(worker: ConnectedWorker, target: GroupTarget) {
+    const { group, member, isResumed } = target
     this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
     this.#canRejoin = member !== undefined
     this.#worker = worker
     this.#group = group
     this.#isResumed = isResumed
-    this.#reader = new AssignmentReader<OwnedPartition>(worker, group.topic, {
+    this.#reader = new AssignmentReader<OwnedPartition>(worker, target, {
       onTrimmed: (owned, fromOffset) => this.#skipped(owned, fromOffset),
+      onGap: (owned, fromOffset) => {
+        owned.gaps.add(fromOffset, owned.sentOffset, Math.ceil(GAPS_MAX / this.#owned.size))
+        if (fromOffset <= owned.ackedOffset) this.#advance([owned.assignment])
+      },
       recordsMax: () => this.#recordsMax(),
     })
   }
@@ -157,7 +169,9 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
         state: 'reading',
         sentOffset: nextOffset,
         ackedOffset: nextOffset,
-        gap: undefined,
+        trimmed: undefined,
+        gaps: new UnackedGaps(),
+        isPassing: false,
       }
       this.#owned.set(partition, owned)
       if (nextOffset < isolateBelow) this.#suspects.add(owned)
@@ -238,20 +252,26 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
   #reportSilence(): void {
     if (this.#worker.isAutoAck) return
     const isAlone = this.leasedCount() === 1
-    const silent = [...this.#owned.values()]
-      .filter((owned) => unackedCount(owned) > 0)
-      .map(({ assignment, sentOffset, ackedOffset }) => ({
-        ...claimOf(assignment),
-        endOffset: Math.min(sentOffset, ackedOffset + SUSPECTS_MAX),
-        isAlone,
-      }))
+    const busy = [...this.#owned.values()].filter((owned) => unackedCount(owned) > 0)
+    const positions = busy.flatMap(({ assignment, ackedOffset, gaps }) => {
+      const nextOffset = gaps.after(ackedOffset)
+      return nextOffset > ackedOffset ? { ...claimOf(assignment), nextOffset } : []
+    })
+    const silent = busy.map(({ assignment, sentOffset, ackedOffset, gaps }) => ({
+      ...claimOf(assignment),
+      endOffset: Math.min(sentOffset, gaps.after(ackedOffset, SUSPECTS_MAX)),
+      isAlone,
+    }))
     // Without this report, the attempt is only not counted.
-    void this.#membership?.commit({ silent }).catch(() => undefined)
+    void this.#membership?.commit({ positions, silent }).catch(() => undefined)
   }
 
   #skipped(owned: OwnedPartition, fromOffset: number): void {
-    const { assignment, sentOffset: logStart, gap } = owned
-    owned.gap = { fromOffset: gap?.logStart === fromOffset ? gap.fromOffset : fromOffset, logStart }
+    const { assignment, sentOffset: logStart, trimmed } = owned
+    owned.trimmed = {
+      fromOffset: trimmed?.logStart === fromOffset ? trimmed.fromOffset : fromOffset,
+      logStart,
+    }
     const resumeFrom = [{ partition: assignment.partition, nextOffset: logStart }]
     this.#worker.report({ type: 'reset', lost: logStart - fromOffset, resumeFrom })
     this.#advance([assignment])
@@ -259,19 +279,31 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
 
   async #commit(commit: MemberCommit): Promise<readonly number[]> {
     invariant(this.#membership !== undefined, 'Only a member that has joined owns partitions.')
-    const positions = (commit.positions ?? []).map((position) => {
-      const gap = this.#find(position)?.gap
-      return gap !== undefined && position.nextOffset >= gap.logStart
-        ? { ...position, logStart: gap.logStart }
+    const positions = (commit.positions ?? []).map((acked) => {
+      const { trimmed, gaps } = this.#find(acked) ?? {}
+      const position = gaps?.offsetCount ? { ...acked, nextOffset: gaps.after(acked.nextOffset) } : acked
+      return trimmed !== undefined && position.nextOffset >= trimmed.logStart
+        ? { ...position, logStart: trimmed.logStart }
         : position
     })
     const stale = await this.#membership.commit({ ...commit, positions })
     for (const position of positions) {
       const owned = this.#find(position)
-      if (owned !== undefined) owned.ackedOffset = Math.max(owned.ackedOffset, position.nextOffset)
+      if (owned === undefined) continue
+      owned.ackedOffset = Math.max(owned.ackedOffset, position.nextOffset)
+      owned.gaps.acked(owned.ackedOffset)
     }
     this.#advance(positions)
     return stale
+  }
+
+  /** One commit at a time, because a selection can leave out thousands of batches per second. */
+  async #passGap(owned: OwnedPartition): Promise<void> {
+    if (owned.isPassing) return
+    owned.isPassing = true
+    await this.#commit({ positions: [{ ...claimOf(owned.assignment), nextOffset: owned.ackedOffset }] })
+    owned.isPassing = false
+    this.#advance([owned.assignment])
   }
 
   /** Takes the steps that only waited for earlier records to be acknowledged. */
@@ -279,17 +311,18 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     const { isAutoAck, fail } = this.#worker
     const release: PartitionClaim[] = []
     for (const owned of this.#findAll(claims)) {
-      const { assignment, state, gap, ackedOffset, sentOffset } = owned
-      if (gap !== undefined && ackedOffset >= gap.fromOffset) {
-        this.#commit({ positions: [{ ...claimOf(assignment), nextOffset: gap.logStart }] }).catch(fail)
-        owned.gap = undefined
-      } else if (isAutoAck && state === 'revoking' && ackedOffset >= sentOffset) release.push(assignment)
+      const { assignment, state, trimmed, ackedOffset, sentOffset } = owned
+      if (trimmed !== undefined && ackedOffset >= trimmed.fromOffset) {
+        this.#commit({ positions: [{ ...claimOf(assignment), nextOffset: trimmed.logStart }] }).catch(fail)
+        owned.trimmed = undefined
+      } else if (owned.gaps.after(ackedOffset) > ackedOffset) this.#passGap(owned).catch(fail)
+      else if (isAutoAck && state === 'revoking' && ackedOffset >= sentOffset) release.push(assignment)
     }
     if (release.length > 0) this.ack({ release }).catch(fail)
   }
 }
 
-function unackedCount({ sentOffset, ackedOffset, gap }: OwnedPartition): number {
-  const skipped = gap === undefined ? 0 : gap.logStart - gap.fromOffset
-  return Math.max(0, sentOffset - ackedOffset - skipped)
+function unackedCount({ sentOffset, ackedOffset, trimmed, gaps }: OwnedPartition): number {
+  const skipped = trimmed === undefined ? 0 : trimmed.logStart - trimmed.fromOffset
+  return Math.max(0, sentOffset - ackedOffset - skipped - gaps.offsetCount)
 }

@@ -10,7 +10,7 @@ import { withClientOptions, type ClientOptions } from '../options.ts'
 import { addRecordCommands } from './records.ts'
 import { deadLetterText, redrive, REDRIVE_HELP } from './redrive.ts'
 import { GROUP_ROUTE, print, subcommands, title, type GroupRun } from './subcommands.ts'
-import { configText, listText, seekText, statusText } from './text.ts'
+import { configText, listText, seekText, selectionLine, statusText } from './text.ts'
 
 export function addGroup(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')
@@ -32,6 +32,9 @@ export function addGroup(program: Command, output: Output): void {
       ),
     )
     .option('--from <position>', `where to start: ${POSITIONS} (default: earliest)`)
+    .option('--key <key>', 'deliver only records with this key; can be repeated', repeated)
+    .option('--key-prefix <prefix>', 'deliver only records whose key begins so; can be repeated', repeated)
+    .option('--filter <filter>', "deliver only records that match, such as 'total>100'")
     .option('--config <name=value>', 'a group setting; can be repeated', setting)
     .addHelpText('after', settingsHelp)
   add('set', 'change the settings of a group', set)
@@ -53,6 +56,10 @@ export function addGroup(program: Command, output: Output): void {
     .addHelpText('after', REDRIVE_HELP)
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
+}
+
+function repeated(text: string, before: readonly string[] = []): string[] {
+  return [...before, text]
 }
 
 function settingsHelp({ command }: { readonly command: Command }): string {
@@ -101,20 +108,24 @@ async function show(run: GroupRun): Promise<void> {
   print(run, group, statusText(group, from === null ? '' : await deadLetterText(run, from)))
 }
 
-async function create(run: GroupRun<Schemas['GroupSpec']>): Promise<void> {
-  const { mode, from, config } = run
+async function create(
+  run: GroupRun<Schemas['GroupSpec'] & { key?: string[]; keyPrefix?: string[]; filter?: string }>,
+): Promise<void> {
+  const { mode, from, config, key: keys, keyPrefix: keyPrefixes, filter } = run
+  const selection =
+    (keys ?? keyPrefixes ?? filter) === undefined ? undefined : given({ keys, keyPrefixes, filter })
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }
   const { data, response } = await run.cluster.api.PUT(GROUP_ROUTE, {
     params,
-    body: given({ mode, from, config }),
+    body: given({ mode, from, selection, config }),
   })
   const group = data!
   const text =
     response.status === 201
       ? `Created ${title(run)} in ${group.mode} mode, starting at ${from ?? 'the earliest record'}.`
       : `The ${title(run)} already exists in ${group.mode} mode, and keeps its position.`
-  print(run, group, text)
+  print(run, group, text + selectionLine(group))
 }
 
 function checkSettings(config: object): void {

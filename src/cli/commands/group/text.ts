@@ -50,7 +50,7 @@ export function statusText(group: GroupStatus, deadLetters = ''): string {
     `${durationText(heardMs)} ago`,
   ])
   const sections = [
-    `${outColors.bold(group.name)}  topic ${group.topic}  ${group.mode}  ${lagText(group)}\n${configText(group)}`,
+    `${outColors.bold(group.name)}  topic ${group.topic}  ${group.mode}  ${lagText(group)}\n${configText(group)}${selectionLine(group)}`,
     [...stateLines(group)].join('\n'),
     deadLetters,
     partitionTable(group),
@@ -63,6 +63,22 @@ export function statusText(group: GroupStatus, deadLetters = ''): string {
 export function configText({ mode, config }: Pick<GroupStatus, 'mode' | 'config'>): string {
   const { order: _, ...others } = config
   return settingsText(mode === 'queue' ? config : others)
+}
+
+export function selectionLine({ selection }: Pick<GroupStatus, 'selection'>): string {
+  if (selection === undefined) return ''
+  const { keys = [], keysBase64 = [], keyPrefixes = [], filter } = selection
+  const quoted = (text: string) => printable(JSON.stringify(text))
+  const ofKeys = [
+    ...keys.map((key) => `the key ${quoted(key)}`),
+    ...keysBase64.map((key) => `the key ${key} (base64)`),
+    ...keyPrefixes.map((prefix) => `a key that begins with ${quoted(prefix)}`),
+  ]
+  const parts = [
+    ...(ofKeys.length > 0 ? [`with ${ofKeys.join(' or ')}`] : []),
+    ...(filter === undefined ? [] : [`that match ${quoted(filter)}`]),
+  ]
+  return `\nIt delivers only records ${parts.join(' ')}.`
 }
 
 function lagText({ lag, lagMs, partitions }: GroupStatus): string {

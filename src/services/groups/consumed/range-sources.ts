@@ -16,6 +16,8 @@ export interface ReplicaRange {
   readonly leader?: BrokerId | undefined
   /** The replica is not current, so the log may go on far beyond `end`. */
   readonly isPartial?: boolean | undefined
+  /** See `Partition.compactionSlot`. A broker of feature level 2 sends none. */
+  readonly compactionSlot?: number | undefined
 }
 
 interface RangeRequest {
@@ -112,8 +114,8 @@ export class RangeSources {
     return known.map(([log]) => {
       const local = this.local(log)
       if (local === undefined) return null
-      const { logStart: start, highWatermark: end, isCurrent, replica } = local
-      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent }
+      const { logStart: start, highWatermark: end, isCurrent, replica, compactionSlot } = local
+      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent, compactionSlot }
     })
   }
 

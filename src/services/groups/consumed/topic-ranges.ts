@@ -14,6 +14,14 @@ const STALE_MS = 500
 
 type Placements = readonly PartitionPlacement[]
 
+/** The last time that this broker saw records vanish from a log. Each time gives a new object. */
+export interface Compaction {
+  /** The sum of two replicas' slots, because reads go to either. */
+  readonly slots: number
+  /** The end of the log at that time. */
+  readonly gapsBelow: number
+}
+
 /** Where the logs of one topic start and end, as far as this broker knows. An end is never beyond the true one. */
 export class TopicRanges {
   readonly #topic: () => Topic | undefined
@@ -21,6 +29,7 @@ export class TopicRanges {
   readonly #clock: Clock
   /** By partition. Undefined if no replica has replied. */
   readonly #reported: (ReplicaRange | undefined)[] = []
+  readonly #compactions = new Map<number, Compaction>()
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
   readonly #pauses = new Waiters<void>()
@@ -44,6 +53,16 @@ export class TopicRanges {
     const reported = this.#reported[partition]
     const isWhole = reported !== undefined && reported.isPartial !== true
     return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
+  }
+
+  /** Whether any log had gaps when its range was last looked up. */
+  get hasGaps(): boolean {
+    return this.#compactions.size > 0
+  }
+
+  /** Undefined if the log had no gaps when its range was last looked up. */
+  compactionOf(partition: number): Compaction | undefined {
+    return this.#compactions.get(partition)
   }
 
   /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
@@ -82,7 +101,11 @@ export class TopicRanges {
     const reported = this.#reported[partition]
     if (local === undefined && reported === undefined) return undefined
     const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)
-    return { partition, start, end: Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0) }
+    const end = Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0)
+    const slots = (local?.compactionSlot ?? 0) + (reported?.compactionSlot ?? 0)
+    if (slots > 0 && slots !== this.#compactions.get(partition)?.slots)
+      this.#compactions.set(partition, { slots, gapsBelow: end })
+    return { partition, start, end }
   }
 
   #sourceOf(placement: PartitionPlacement, choice: 'nearest' | 'freshest'): BrokerId | undefined {
@@ -126,6 +149,7 @@ export class TopicRanges {
         end: Math.max(end, reply.end),
         leader: reply.leader,
         isPartial: reply.isPartial,
+        compactionSlot: reply.compactionSlot,
       }
     }
     return placements.some((placement, index) => endOf(placement) > known[index]![1])

@@ -2,7 +2,7 @@ import type { Backlog, ConsumerGroup } from '../machine/state.ts'
 import { hasCode } from '../../../base/errors.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
-import { keyHashes } from './lease-logs.ts'
+import { isSelected, keyHashes } from './lease-logs.ts'
 
 /** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
 const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
@@ -58,15 +58,23 @@ async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog)
   const topic = host.topics.byId(group.topicId)
   if (topic?.partitions[partition] === undefined) return undefined
   const wanted = Math.min(backlog.count, machine.wantedCount(backlog))
-  const end = Math.min(group.partitions[partition]!.next, from + READ_MAX.records)
+  const end = group.partitions[partition]!.next
   const offsets: number[] = []
   let to = from
-  for (let bytes = 0; to < end && offsets.length < wanted && bytes < READ_MAX.bytes;) {
+  let [records, bytes] = [0, 0]
+  while (to < end && offsets.length < wanted && records < READ_MAX.records && bytes < READ_MAX.bytes) {
     const batch = await host.log.batchAt(topic, partition, to)
+    if (typeof batch === 'number') {
+      to = batch
+      continue
+    }
     const hashes = keyHashes(batch)
-    for (const stop = Math.min(end, batch.endOffset); to < stop && offsets.length < wanted; to++)
-      if (hashes[batch.indexAt(to)] === key) offsets.push(to)
+    const stop = batch.indexAt(end)
+    let index = batch.indexAt(to)
+    for (; index < stop && offsets.length < wanted; index++, records++)
+      if (hashes[index] === key && isSelected(group, batch, index)) offsets.push(batch.offsetOf(index))
+    to = index < batch.recordCount ? batch.offsetOf(index) : batch.endOffset
     bytes += batch.byteLength
   }
-  return { to, offsets }
+  return { to: Math.min(to, end), offsets }
 }

@@ -5,6 +5,7 @@ import { Fetches } from './fetches.ts'
 import { LagSamples } from './lag-samples.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
+import { scanSelections } from './selection-scans.ts'
 import { TopicSync } from './topic-sync.ts'
 
 const TICK_GAP_MS_MIN = 100
@@ -30,6 +31,7 @@ export class Coordinator {
     this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()
     refillBacklogs(leadership)
+    scanSelections(leadership)
     proposeTicks(leadership)
   }
 }

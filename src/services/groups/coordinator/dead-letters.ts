@@ -9,6 +9,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
+import { isSelected } from './lease-logs.ts'
 
 /** Records that one group copies at a time. */
 const BATCH_RECORDS = 16
@@ -67,7 +68,12 @@ export class DeadLetters {
     const moves = parked.map(async (record) => {
       const { partition, offset } = record
       try {
-        await this.#copy(group, record, source, target)
+        if (!(await this.#copy(group, record, source, target)))
+          return void (await leadership.submit({
+            kind: 'skip',
+            group: group.id,
+            gaps: [[partition, offset, 1]],
+          }))
         const to = { group: group.id, request: newId() }
         await leadership.submit(
           leadership.machine.level < GROUP_RULES_LEVEL
@@ -83,11 +89,15 @@ export class DeadLetters {
     await Promise.all(moves)
   }
 
-  async #copy(group: ConsumerGroup, parked: ParkedRecord, source: Topic, target: Topic): Promise<void> {
+  /** Returns false if the offset is a gap for the group. */
+  async #copy(group: ConsumerGroup, parked: ParkedRecord, source: Topic, target: Topic): Promise<boolean> {
     const { host, shardId, signal } = this.#leadership
     const { partition, offset, attempts, reason, parkedAtMs } = parked
     const batch = await host.log.batchAt(source, partition, offset)
-    const record = batch.records[batch.indexAt(offset)]!
+    if (typeof batch === 'number') return false
+    const index = batch.indexAt(offset)
+    const record = batch.records[index]!
+    if (record.offset !== offset || !isSelected(group, batch, index)) return false
     const added: RecordHeader[] = [
       ['synod-from', `${source.name}/${group.name}/${partition}@${offset}`],
       ['synod-attempts', String(attempts)],
@@ -106,6 +116,7 @@ export class DeadLetters {
       expectedOffset: undefined,
       acks: 'majority',
     })
+    return true
   }
 }
 

@@ -47,6 +47,7 @@ export const RETRY: FetchOutcome = { kind: 'retry' }
 export interface FetchReply {
   readonly group: { readonly id: number; readonly mode: GroupMode; readonly leaseMs: number }
   readonly lost: Settled['lost']
+  readonly scannedBytes?: number | undefined
   readonly outcome: FetchOutcome | { readonly kind: 'waiting'; readonly mailbox: string }
 }
 

@@ -1,14 +1,17 @@
 import type { Timer } from '../../../base/time/clock.ts'
 import { GROUP_LIMITS, termsOf } from '../port/settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
+import type { LogRange } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
 import { ignoreExpected } from './errors.ts'
 import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
-import { usableLogs, withKeys } from './lease-logs.ts'
+import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
+import { CALL_SCAN_BYTES } from './lookahead.ts'
 import type { Alarm } from './shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
+import { sweepVanished } from './vanished-records.ts'
 
 /** The pause before the next lease, if the keys of new records cannot be read. */
 const UNREADABLE_PAUSE_MS = 250
@@ -59,7 +62,24 @@ export class FetchQueue {
 
   availability(): Availability {
     const { machine, time } = this.#leadership
-    return machine.availability(this.#group, this.ranges.known(), time.atMs())
+    return machine.availability(this.#group, this.#logs(), time.atMs())
+  }
+
+  /** Reads ahead until a record can be leased, within the bounds of one call. Undefined if the logs have no gaps. */
+  lookAhead(): Promise<void> | undefined {
+    const group = this.#group
+    if (!this.#leadership.lookahead.isNeeded(group) || group.paused) return undefined
+    return this.#lookAhead()
+  }
+
+  async #lookAhead(): Promise<void> {
+    const leadership = this.#leadership
+    await leadership.lookahead.catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
+    if (this.availability().why === 'open-full') await sweepVanished(leadership, this.#group)
+  }
+
+  #logs(): readonly LogRange[] {
+    return this.#leadership.lookahead.leasable(this.#group, this.ranges.known())
   }
 
   /** Whether records remain after the leases that are already proposed. */
@@ -151,7 +171,11 @@ export class FetchQueue {
       })
     }
     if (available.why === 'paused' || available.why === 'owned-by-members') this.ranges.unwatch(this.wake)
-    else if (needsRecords) this.ranges.watch(this.wake)
+    else if (needsRecords) {
+      this.ranges.watch(this.wake)
+      this.#leadership.lookahead.readOn(this.#group, this.wake)
+      if (available.why === 'open-full') void sweepVanished(this.#leadership, this.#group)
+    }
     if (available.retryAt === undefined) this.#alarm.clear()
     else this.#alarm.setIn(available.retryAt - at)
   }
@@ -170,10 +194,14 @@ export class FetchQueue {
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }
-      const usable = usableLogs(leadership, group, this.ranges.known(), demand)
-      const logs = isKeyed ? await withKeys(leadership, group, usable, keyCount) : usable
-      if (logs.length === 0 && usable.length > 0)
+      const usable = usableLogs(leadership, group, this.#logs(), demand)
+      const logs = isKeyed
+        ? await withKeys(leadership, group, usable, keyCount)
+        : usable.map((log) => withinReach(log, demand))
+      if (logs.length === 0 && usable.length > 0) {
         this.#pausedUntilAt = leadership.time.atMs() + UNREADABLE_PAUSE_MS
+        void this.ranges.refreshIfStale()
+      }
       const toClockMs = leadership.time.toClockMs()
       const result = await leadership.submit({ kind: 'lease', group: group.id, request, worker, limit, logs })
       if (!('why' in result)) {
@@ -184,6 +212,7 @@ export class FetchQueue {
       }
       // If the lease has skipped records of busy keys, later records may have other keys.
       const hasSkipped = isKeyed && this.#positionSum() > before
+      if (hasSkipped) await this.lookAhead()
       if (!hasSkipped || search === KEY_SEARCHES_MAX || this.availability().records === 0) return undefined
     }
   }

@@ -72,6 +72,7 @@ export class Fetches {
     return {
       group: { id: group.id, mode: group.mode, leaseMs: group.config.leaseMs },
       lost: results.flatMap(({ lost }) => lost),
+      scannedBytes: group.selection && leadership.lookahead.takeUnpaid(group),
       outcome: shifted(outcome, -arrivedAtMs),
     }
   }
@@ -106,6 +107,8 @@ export class Fetches {
     if (isFirst() && !(isSettling && mayWait) && queue.availability().records < call.limit) {
       await queue.ranges.refresh()
       queue.recordTrims()
+      const reading = queue.lookAhead()
+      if (reading !== undefined) await reading
     }
     const hasRecords = isFirst() && (mayWait ? queue.hasSpare() : queue.availability().records > 0)
     if (hasRecords || group.deliveries.has(call.request)) granted = await queue.lease(call)

@@ -13,6 +13,7 @@ interface Sample extends LagSample {
   readonly appended: number
   readonly done: number
   readonly failed: number
+  readonly skipped: number
 }
 
 interface History {
@@ -54,9 +55,11 @@ export class LagSamples {
     const recent = this.#histories.get(group)?.samples.slice(-RATE_INTERVALS - 1) ?? []
     const [first, last] = [recent[0], recent.at(-1)]
     if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined
-    const perSecond = (total: 'appended' | 'done') =>
+    const perSecond = (total: 'appended' | 'done' | 'skipped') =>
       Math.max(0, Math.round(((last[total] - first[total]) * 100_000) / (last.atMs - first.atMs)) / 100)
-    return { appended: perSecond('appended'), done: perSecond('done') }
+    // Gaps arrive like records, so they must leave like them too.
+    const done = Math.round((perSecond('done') + perSecond('skipped')) * 100) / 100
+    return { appended: perSecond('appended'), done }
   }
 
   /** The attempts that ended in the window of the rates, or since then. */
@@ -96,17 +99,24 @@ export class LagSamples {
 
   /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
   #sample(group: ConsumerGroup): Sample | undefined {
-    const { host, machine } = this.#leadership
+    const { host, machine, lookahead } = this.#leadership
     const ranges = host.ends.of(group.topicId)
     const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
     if (logs.length !== host.topics.byId(group.topicId)?.partitions.length) return undefined
     let [lag, appended] = [0, 0]
     for (const log of logs) {
-      lag += partitionView(group, log.partition, log, machine.now).lag ?? 0
+      lag += partitionView(group, log.partition, log, machine.now, lookahead.of(group, log)).lag ?? 0
       appended += log.end
     }
     const atMs = Math.round(host.wallMs())
-    return { atMs, lag, members: group.members.size, appended, ...attemptsOf(group) }
+    return {
+      atMs,
+      lag,
+      members: group.members.size,
+      appended,
+      skipped: group.counters.skipped,
+      ...attemptsOf(group),
+    }
   }
 }
 

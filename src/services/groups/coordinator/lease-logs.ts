@@ -2,8 +2,9 @@
 import { crc32 } from 'node:zlib'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommittedBatch } from '../../log/port/record.ts'
+import { matcherOf } from '../../log/port/selection.ts'
 import type { LogRange } from '../machine/commands.ts'
-import { inTurn, unreadCount } from '../machine/policy.ts'
+import { inTurn, positionIn, unreadCount } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
@@ -13,12 +14,18 @@ const HASHED_BYTES_MAX = 4 * 1024 * 1024
 
 const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
-/** The next partitions in turn that have new records. `demand` includes the leases that will be applied first. */
+/** The other leases that will be applied first, and the records that they and this one ask for. */
+interface Demand {
+  readonly leases: number
+  readonly records: number
+}
+
+/** The next partitions in turn that have new records. */
 export function usableLogs(
   { machine, time }: ShardLeadership,
   group: ConsumerGroup,
   known: readonly LogRange[],
-  demand: { readonly leases: number; readonly records: number },
+  demand: Demand,
 ): readonly LogRange[] {
   const countMax = GROUP_LIMITS.runsPerDelivery + demand.leases
   let logs: readonly LogRange[] = known.filter(
@@ -54,12 +61,18 @@ export async function withKeys(
   count = Math.min(count, GROUP_LIMITS.recordsPerDelivery)
   let bytes = 0
   for (const log of logs) {
-    const from = Math.max(log.start, group.partitions[log.partition]?.next ?? 0)
+    if (log.sparse !== undefined) {
+      if (count > 0) keyed.push(shortened(log, count))
+      count -= log.sparse.offsets.length
+      continue
+    }
+    const from = positionIn(group, log)
     const end = Math.min(log.end, from + count)
     const hashes: (number | null)[] = []
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
       const batch = await host.log.batchAt(topic, log.partition, offset).catch(ignoreExpected)
-      if (batch === undefined) break
+      // Once the coordinator knows that the log has gaps, its lookahead supplies the keys.
+      if (typeof batch !== 'object' || !isDenseFrom(batch, offset)) break
       hashes.push(...keyHashes(batch).slice(batch.indexAt(offset), batch.indexAt(end)))
       offset = batch.endOffset
       bytes += batch.byteLength
@@ -68,6 +81,33 @@ export async function withKeys(
     if (hashes.length > 0) keyed.push({ ...log, keys: { from, hashes } })
   }
   return keyed
+}
+
+/** Leaves out the offsets of a sparse log that these leases cannot reach, because each holds only a few runs. */
+export function withinReach(log: LogRange, demand: Demand): LogRange {
+  const offsets = log.sparse?.offsets
+  if (offsets === undefined) return log
+  let runs = GROUP_LIMITS.runsPerDelivery * (demand.leases + 1)
+  const beyond = offsets.findIndex((offset, index) => offset - 1 !== offsets[index - 1] && runs-- === 0)
+  return shortened(log, Math.min(demand.records, beyond < 0 ? Infinity : beyond))
+}
+
+function shortened(log: LogRange, count: number): LogRange {
+  const { from, offsets } = log.sparse!
+  return {
+    ...log,
+    end: offsets[count] ?? log.end,
+    sparse: { from, offsets: offsets.slice(0, count) },
+    keys: log.keys && { from, hashes: log.keys.hashes.slice(0, count) },
+  }
+}
+
+export function isSelected({ selection }: ConsumerGroup, batch: CommittedBatch, index: number): boolean {
+  return selection === undefined || matcherOf(selection).matches(batch.records[index]!)
+}
+
+function isDenseFrom(batch: CommittedBatch, offset: number): boolean {
+  return batch.recordCount - batch.indexAt(offset) === batch.endOffset - offset
 }
 
 /** Null for a record without a key. Each key with a backlog searches the same batches, so they are hashed once. */

@@ -14,7 +14,9 @@ import { visitRecords, type ShardMoment } from '../machine/record-views.ts'
 import { toRuns } from '../machine/runs.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
+import { CALL_SCAN_BYTES } from './lookahead.ts'
 import { recordTrims } from './topic-sync.ts'
+import { recordGaps } from './vanished-records.ts'
 
 const ERRORS_MAX = 50
 /** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */
@@ -116,13 +118,14 @@ export async function act(
   return leadership.submit({ kind: 'act', group: group.id, request, action, runs: toRuns(records) })
 }
 
-/** The group after all confirmed changes, without the records that retention has removed. */
+/** The group after all confirmed changes, without the records that retention or compaction has removed. */
 async function currentGroup(leadership: ShardLeadership, key: GroupKey, needsPatterns: boolean) {
   await leadership.confirm()
   const { group } = await leadership.reach(key)
   const ranges = leadership.host.ends.of(key.topicId)
-  if (group.mode === 'ordered') await ranges.refresh()
+  await (group.mode === 'ordered' ? ranges.refresh() : ranges.refreshIfStale())
   await recordTrims(leadership, group, ranges.known())
+  await recordGaps(leadership, group, CALL_SCAN_BYTES)
   if (needsPatterns) await derivePatterns(leadership, group)
   return group
 }

@@ -8,14 +8,18 @@ import type { GroupPartitionView } from '../machine/views.ts'
 import type { Coordinator } from './coordinator.ts'
 import { ignoreExpected } from './errors.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
+import { CALL_SCAN_BYTES } from './lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { recordTrims } from './topic-sync.ts'
+import { recordGaps } from './vanished-records.ts'
 import { verdictOf } from './verdict.ts'
 
 /** Reports on many groups work on this many at a time. */
 const CONCURRENT_MAX = 16
 /** Heartbeats get through after this many groups. */
 const GROUPS_PER_TURN = 200
+/** What a report on many groups reads ahead for each. */
+const GLANCE_BYTES = 256 * 1024
 /** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
 const STUCK_FAILURES = 3
 const STUCK_DELAY_MS = 60_000
@@ -32,7 +36,8 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   const ranges = leadership.host.ends.of(topic.id)
   await ranges.refresh()
   await recordTrims(leadership, group, ranges.known())?.catch(ignoreExpected)
-  const { id, config, revision, open, lost } = group
+  await recordGaps(leadership, group, CALL_SCAN_BYTES)
+  const { id, selection, config, revision, open, lost } = group
   const members = memberPartitions(group).map((member) => ({
     ...member,
     leased: coordinator.members.leases.leasedCount(id, member.member),
@@ -40,7 +45,7 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   }))
   const { summary, partitions } = await measure(coordinator, group, topic)
   const { self } = leadership.host
-  return { ...summary, id, config, revision, open, lost, members, partitions, coordinator: self }
+  return { ...summary, id, selection, config, revision, open, lost, members, partitions, coordinator: self }
 }
 
 /** Skips the groups that were deleted meanwhile. */
@@ -68,6 +73,7 @@ export async function measure(
   group: ConsumerGroup,
   topic: Topic,
 ) {
+  await recordGaps(leadership, group, GLANCE_BYTES)
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(leadership, group, topic)
   const partitions: GroupPartitionStatus[] = []
@@ -106,6 +112,7 @@ export async function measure(
     ...measured,
     ...work,
     config: group.config,
+    hasSelection: group.selection !== undefined,
     lost: group.lost,
     isDeadLetterTopicGone: deadLetterTopic !== null && !leadership.host.topics.has(deadLetterTopic),
     partitionCount: views.length,
@@ -160,12 +167,14 @@ async function unreadAgeMs(
   views: readonly GroupPartitionView[],
   statuses: readonly GroupPartitionStatus[],
 ): Promise<number | undefined> {
+  const ranges = leadership.host.ends.of(topic.id)
   let ageMs: number | undefined
   await eachOf(views, async ({ partition, oldestOffset, nextOffset, highWatermark = 0, leased, owner }) => {
     const own = group.partitions[partition]
     if (oldestOffset === undefined || own?.retryAt !== undefined) return
     const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
-    const offset = Math.max(oldestOffset, nextOffset + running)
+    const ahead = leadership.lookahead.of(group, ranges.of(partition))
+    const offset = ahead ? (ahead.offsets[running] ?? ahead.to) : Math.max(oldestOffset, nextOffset + running)
     if (offset >= highWatermark) return
     const atMs =
       offset === oldestOffset
@@ -177,13 +186,16 @@ async function unreadAgeMs(
 }
 
 export function partitionViews(
-  { host, time }: ShardLeadership,
+  { host, time, lookahead }: ShardLeadership,
   group: ConsumerGroup,
   topic: Topic,
 ): GroupPartitionView[] {
   const ranges = host.ends.of(topic.id)
   const at = time.atMs()
-  return topic.partitions.map(({ partition }) => partitionView(group, partition, ranges.of(partition), at))
+  return topic.partitions.map(({ partition }) => {
+    const log = ranges.of(partition)
+    return partitionView(group, partition, log, at, lookahead.of(group, log))
+  })
 }
 
 export function totalLag(views: readonly GroupPartitionView[]): number {

@@ -21,6 +21,7 @@ const RATE_NOISE = 0.05
 
 export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly config: GroupConfig
+  readonly hasSelection?: boolean
   readonly partitionCount: number
   readonly lost: number
   readonly isDeadLetterTopicGone: boolean
@@ -162,7 +163,8 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
   if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
     yield 'No worker is asking for records at the moment.'
-  if (lost > 0) yield `Retention deleted ${count(lost, 'record')} before the group got to them.`
+  if (lost > 0)
+    yield `Retention deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
 }
 
 /** An HTTP worker is invisible between two requests, so recent attempts also count. */
@@ -253,7 +255,8 @@ function upToDateText(facts: Facts): string {
   const { lag, rates, topic } = facts
   if (progressCommand(facts) !== undefined)
     return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
-  if (rates?.done)
+  // The rate includes the records that a selection leaves out.
+  if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
   const text = lag === 0 ? behind(facts) : `${count(lag, 'record has', 'records have')} only just arrived.`
   return `${text}${hasWorkers(facts) ? '' : ' No worker is asking for records.'}`

@@ -3,6 +3,7 @@
 import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
+import { SELECTION_LIMITS } from '../../log/port/selection.ts'
 import type { ShardCommand, ShardRefusal, RecordRun } from './commands.ts'
 
 type Check = (value: unknown) => boolean
@@ -51,9 +52,12 @@ const CLAIM = { partition: natural, fence: natural }
 const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag }
 const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
 
+const selected = text(SELECTION_LIMITS.bytes)
+const texts = optional(list(selected))
 const records = list(object(RECORD))
 const recordsOrAll = optional((value) => value === 'all' || records(value))
 const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
+const sparse = object({ from: natural, offsets: list(natural) })
 const run: Check = (value) =>
   Array.isArray(value) &&
   value.length === 3 &&
@@ -74,6 +78,9 @@ export const COMMAND_SHAPES: {
     topicId: text(NAME_BYTES_MAX),
     name: text(NAME_BYTES_MAX),
     mode: optional(oneOf(...GROUP_MODES)),
+    selection: optional(
+      object({ keys: texts, keysBase64: texts, keyPrefixes: texts, filter: optional(selected) }),
+    ),
     config: object({}),
     partitions: partitionCount,
     starts: list(object(POSITION)),
@@ -95,7 +102,7 @@ export const COMMAND_SHAPES: {
     request,
     worker: optional(member),
     limit: integer(1, Infinity),
-    logs: list(object({ ...LOG, end: natural, keys: optional(keys) })),
+    logs: list(object({ ...LOG, end: natural, sparse: optional(sparse), keys: optional(keys) })),
   },
   settle: {
     // An open record that no delivery holds has the id 0.
@@ -108,8 +115,10 @@ export const COMMAND_SHAPES: {
     delayMs: duration,
     extend: flag,
     unlessRepeated: flag,
+    gaps: optional(list(run)),
     isShared: flag,
   },
+  skip: { gaps: list(run) },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
   refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },

@@ -1,5 +1,6 @@
 // The commands of a shard and their results. All are plain JSON. Names that end in `At` are shard time, in milliseconds.
 import type { AlteredGroup, Failure, Fetched, GroupChange, MemberCommit, Settlement } from '../port/groups.ts'
+import type { Selection } from '../../log/port/selection.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../port/status.ts'
 
@@ -12,7 +13,9 @@ export interface LogRange {
   readonly start: number
   /** The high watermark. */
   readonly end: number
-  /** For `order: key`: integer hashes of the keys from offset `from` on, and null for a record without a key. */
+  /** If the log may have gaps: the offsets of all records of the group from `from` up to `end`, ascending. */
+  readonly sparse?: { readonly from: number; readonly offsets: readonly number[] } | undefined
+  /** For `order: key`: an integer hash of the key, or null without one, for each record from offset `from` on. */
   readonly keys?: { readonly from: number; readonly hashes: readonly (number | null)[] } | undefined
 }
 
@@ -41,6 +44,7 @@ export interface CreateCommand {
   readonly name: string
   /** Default: ordered. An existing group is returned as it is, and the caller compares its mode and config. */
   readonly mode?: GroupMode | undefined
+  readonly selection?: Selection | undefined
   readonly config: Partial<GroupConfig>
   readonly partitions: number
   /** Other partitions start at 0. */
@@ -78,6 +82,16 @@ export interface SettleCommand
   readonly release?: readonly RecordRun[] | undefined
   /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
   readonly unlessRepeated?: boolean | undefined
+  /** Applied last, like a `skip`. */
+  readonly gaps?: readonly RecordRun[] | undefined
+}
+
+/**
+ * The group has no records at these offsets. A gap never fills again, so the command may come late or twice. It leaves leased
+ * records alone, because their workers may have read them in time.
+ */
+export interface SkipCommand extends ToGroup<'skip'> {
+  readonly gaps: readonly RecordRun[]
 }
 
 /** Opens the next records of a key's backlog. */
@@ -152,6 +166,7 @@ export type GroupCommand =
   | LeaveCommand
   | CommitCommand
   | RefillCommand
+  | SkipCommand
   | JoinCommand
   | (ToGroup<'grow'> & { readonly partitions: number })
   | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
@@ -190,6 +205,7 @@ export interface Results {
   grow: Empty
   trim: Empty
   refill: Empty
+  skip: Empty
   tick: Empty
   recover: Empty
   lease: Lease | { readonly why: WhyEmpty }

@@ -5,6 +5,7 @@ import type {
   CreateCommand,
   DeleteCommand,
   LogRange,
+  RecordRun,
   RecoverCommand,
   ShardRefusal,
   ResultOf,
@@ -58,6 +59,7 @@ export class ConsumerGroupAdmin {
       topicId,
       name,
       mode,
+      selection: command.selection,
       config,
       createRequest: request,
       usedAtMs: state.wallMs,
@@ -113,6 +115,27 @@ export class ConsumerGroupAdmin {
     )
     if (lost > 0) state.countLost(partition.group, lost)
     this.#modes[partition.group.mode].skipTrimmed(partition)
+  }
+
+  /** Finishes the records that have vanished, and moves the positions over the gaps. See `SkipCommand`. */
+  skip(group: ConsumerGroup, gaps: readonly RecordRun[]): void {
+    for (const [index, first, count] of gaps) {
+      const partition = group.partitions[index]
+      if (partition === undefined) continue
+      const includes = (offset: number) => offset >= first && offset < first + count
+      const open = partition.records?.byOffset
+      // A gap can have a billion offsets, and a partition 100,000 open records.
+      const offsets =
+        count < (open?.size ?? 0)
+          ? Array.from({ length: count }, (_, step) => first + step)
+          : [...(open?.keys() ?? [])].filter(includes)
+      for (const offset of offsets) {
+        if ((open!.get(offset)?.state ?? 'leased') === 'leased') continue
+        this.#state.setRecord(partition, offset, undefined)
+        group.counters.skipped++
+      }
+      if (includes(partition.next)) this.#modes[group.mode].skipGap(partition, first + count)
+    }
   }
 
   /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */

@@ -34,6 +34,7 @@ export class KeyBacklogs {
       state.totals.backlogs < GROUP_LIMITS.backlogsPerShard
     if (backlog !== undefined) {
       backlog.count++
+      backlog.last = offset
       state.save(backlog)
     } else if (mayAdd && records!.waitingCountOf(key) >= this.#waitingMax(group))
       state.addBacklog({
@@ -42,8 +43,10 @@ export class KeyBacklogs {
         partition: index,
         key,
         from: offset,
+        last: offset,
         count: 1,
         wasCut: false,
+        wasTrimmed: false,
       })
     else state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
   }
@@ -67,12 +70,19 @@ export class KeyBacklogs {
     const opened = found.slice(0, this.wantedCount(backlog))
     for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
     backlog.count -= opened.length
-    this.#moveTo(backlog, found[opened.length] ?? to)
+    const next = found[opened.length] ?? to
+    // A replica that has not compacted yet can show records that were never counted. They must not end the backlog early.
+    if (next <= backlog.last) backlog.count = Math.max(1, backlog.count)
+    this.#moveTo(backlog, next)
   }
 
   /** How many records of a key were trimmed shows only when its backlog ends too early. */
   trim({ backlogs, start }: GroupPartition): void {
-    for (const backlog of backlogs?.values() ?? []) if (backlog.from < start) this.#moveTo(backlog, start)
+    for (const backlog of backlogs?.values() ?? []) {
+      if (backlog.from >= start) continue
+      backlog.wasTrimmed = true
+      this.#moveTo(backlog, start)
+    }
   }
 
   /** Call it before the position moves. */
@@ -81,6 +91,7 @@ export class KeyBacklogs {
       if (offset > next || offset <= backlog.from) this.#state.removeBacklog(backlog)
       else if (offset < next) {
         backlog.count = Math.min(backlog.count, offset - backlog.from)
+        backlog.last = Math.min(backlog.last, offset - 1)
         backlog.wasCut = true
         this.#state.save(backlog)
       }
@@ -89,10 +100,10 @@ export class KeyBacklogs {
 
   #moveTo(backlog: Backlog, offset: number): void {
     const state = this.#state
-    const { group, count, wasCut } = backlog
+    const { group, count, wasCut, wasTrimmed } = backlog
     backlog.from = Math.max(backlog.from, offset)
     if (count > 0 && offset < group.partitions[backlog.partition]!.next) return state.save(backlog)
-    if (count > 0 && !wasCut) state.countLost(group, count)
+    if (count > 0 && wasTrimmed && !wasCut) state.countLost(group, count)
     state.removeBacklog(backlog)
   }
 

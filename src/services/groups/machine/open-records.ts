@@ -1,4 +1,5 @@
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { lowerBound } from './runs.ts'
 
 /** A record below its partition's `next` that is not acknowledged. Records in the same state may share one object. */
 export interface OpenRecord {
@@ -115,14 +116,4 @@ export class OpenRecords {
     if (head !== undefined || lane.isLeased) this.#lanes.set(key, lane)
     else this.#lanes.delete(key)
   }
-}
-
-function lowerBound(sorted: readonly number[], value: number): number {
-  let low = 0
-  for (let high = sorted.length; low < high;) {
-    const middle = (low + high) >> 1
-    if (sorted[middle]! < value) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -1,5 +1,6 @@
+import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
-import type { LeaseCommand, LogRange, Results, SettleCommand } from './commands.ts'
+import type { LeaseCommand, LogRange, RecordRun, Results, SettleCommand } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import {
   available,
@@ -10,7 +11,7 @@ import {
   unavailable,
   unreadCount,
 } from './policy.ts'
-import { recordsInRuns, verdictsOf, type RecordOutcome, type RecordVerdict } from './runs.ts'
+import { recordsInRuns, toRuns, verdictsOf, type RecordOutcome, type RecordVerdict } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
@@ -48,19 +49,26 @@ export class OrderedDeliveries {
     const log = inTurn(group, logs).find((each) => this.leasableCount(group, each, state.now) > 0)
     if (log === undefined) return undefined
     const partition = group.partitions[log.partition]!
+    const offsets = log.sparse?.offsets.filter((offset) => offset >= partition.next)
+    if (offsets !== undefined) this.#partitions.passGap(partition, offsets[0]!)
     const isIsolated =
       needsIsolation(group.config, partition) || partition.next < (partition.isolateBelow ?? 0)
-    const count = isIsolated ? 1 : Math.min(limit, log.end - partition.next)
+    const count = isIsolated ? 1 : Math.min(limit, offsets?.length ?? log.end - partition.next)
+    const runs: RecordRun[] =
+      offsets === undefined
+        ? [[partition.index, partition.next, count]]
+        : toRuns(offsets.slice(0, count).map((offset) => ({ partition: partition.index, offset })))
+    runs.splice(GROUP_LIMITS.runsPerDelivery)
+    const [, lastFirst, lastCount] = runs.at(-1)!
     this.#partitions.raiseFence(partition, 'assigned')
-    partition.leaseEnd = partition.next + count
+    partition.leaseEnd = lastFirst + lastCount
     state.passTurn(partition)
-    const runs = [[partition.index, partition.next, count] as const]
     return state.newDelivery(group, { id: partition.fence, request, runs, isIsolated, worker })
   }
 
   held(delivery: Delivery): RecordId[] {
-    const { index, next, leaseEnd } = partitionOf(delivery)
-    return recordsInRuns([[index, next, leaseEnd - next]])
+    const { next, leaseEnd } = partitionOf(delivery)
+    return recordsInRuns(delivery.runs).filter(({ offset }) => offset >= next && offset < leaseEnd)
   }
 
   attempt(partition: GroupPartition, offset: number): number {
@@ -82,6 +90,7 @@ export class OrderedDeliveries {
       else if (partition !== undefined && this.#settleRecord(partition, command.delivery, id.offset, outcome))
         settled++
       else lost.push(id)
+      if (partition?.fence === command.delivery) this.#passToNextRun(partition, (delivery ?? command).runs)
     }
     this.#unblockIfFinished(group, command.delivery, verdicts)
     const expiresAt = delivery && this.#endOrExtend(delivery, command)
@@ -112,7 +121,7 @@ export class OrderedDeliveries {
     if (!isCurrent) return false
     if (offset >= partition.leaseEnd) return !isAck
     if (isAck) {
-      // A position cannot have gaps.
+      // The position cannot pass a record that is not done.
       if (offset !== partition.next) return false
       this.#partitions.commit(partition, offset + 1)
       return true
@@ -128,6 +137,15 @@ export class OrderedDeliveries {
     if (offset !== partition.next) countOutcome(partition.group, outcome)
     else this.#partitions.fail(partition, outcome)
     return true
+  }
+
+  /** The offsets between the runs of a delivery are gaps. */
+  #passToNextRun(partition: GroupPartition, runs: readonly RecordRun[]): void {
+    for (let index = 1; index < runs.length; index++) {
+      const [, first, count] = runs[index - 1]!
+      if (partition.next === first + count)
+        this.#partitions.passGap(partition, Math.min(runs[index]![1], partition.leaseEnd))
+    }
   }
 
   /** A delivery from before a seek blocks the partition only until its worker has finished. */

@@ -148,6 +148,18 @@ export class OrderedPartitions {
     this.skipTo(partition, partition.start)
   }
 
+  /** Moves the position to the end of a gap, unless a delivery holds the record that was there. */
+  skipGap(partition: GroupPartition, end: number): void {
+    if (!this.#state.deliveries.has(partition.fence)) this.passGap(partition, end)
+  }
+
+  /** The attempts and the delay of a record that has vanished do not pass to the next one. */
+  passGap(partition: GroupPartition, end: number): void {
+    if (end <= partition.next) return
+    partition.group.counters.skipped += end - partition.next
+    this.#moveTo(partition, end)
+  }
+
   /** A holder may have read the trimmed records already, so they count as lost only when the partition is free. */
   skipTrimmed(partition: GroupPartition): void {
     if (this.isFree(partition)) this.skipTo(partition, partition.start)

@@ -2,7 +2,7 @@
 import { GROUP_LIMITS, type GroupConfig } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
 import type { LogRange, WhyEmpty } from './commands.ts'
-import type { RecordOutcome } from './runs.ts'
+import { lowerBound, type RecordOutcome } from './runs.ts'
 import type { Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
@@ -85,9 +85,18 @@ export function inTurn({ turn, partitions }: ConsumerGroup, logs: readonly LogRa
   return logs.toSorted((a, b) => distance(a) - distance(b))
 }
 
-/** The retained records from the group's position on. The group need not have the partition yet. */
-export function unreadCount(group: ConsumerGroup, { partition, start, end }: LogRange): number {
-  return Math.max(0, end - Math.max(start, group.partitions[partition]?.next ?? 0))
+/** Where the group's next new record is looked for. The group need not have the partition yet. */
+export function positionIn(group: ConsumerGroup, { partition, start }: LogRange): number {
+  return Math.max(start, group.partitions[partition]?.next ?? 0)
+}
+
+/** The retained records from the group's position on. */
+export function unreadCount(group: ConsumerGroup, log: LogRange): number {
+  const position = positionIn(group, log)
+  const { end, sparse } = log
+  if (sparse === undefined) return Math.max(0, end - position)
+  // A seek may have moved the position since the coordinator read the log.
+  return position < sparse.from ? 0 : sparse.offsets.length - lowerBound(sparse.offsets, position)
 }
 
 export function available(count: number, deliveries = count): Availability {

@@ -3,13 +3,14 @@ import { termsOf } from '../port/settings.ts'
 import type { GroupInfo, GroupStatus, GroupMemberStatus, ParkedRecord } from '../port/status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
-import type { MemberView, GroupPartitionView } from './views.ts'
+import type { MemberView, GroupPartitionView, RecordsAhead } from './views.ts'
 
 /** A seek that is still waiting already shows as the position. */
 export function groupInfo({
   name,
   id,
   mode,
+  selection,
   config,
   paused,
   revision,
@@ -20,7 +21,7 @@ export function groupInfo({
     nextOffset: partition.seekTo ?? partition.next,
     ...(config.order === 'key' && { heldByKey: heldByKey(partition) }),
   }))
-  return { name, id, mode, config, paused, revision, positions }
+  return { name, id, mode, ...(selection && { selection }), config, paused, revision, positions }
 }
 
 /** 'fenced' if another instance has replaced this one, and 'gone' if the group does not know it. */
@@ -62,12 +63,14 @@ export function partitionView(
   index: number,
   log: Pick<LogRange, 'start' | 'end'> | undefined,
   at: number,
+  ahead?: RecordsAhead,
 ): GroupPartitionView {
   const partition = group.partitions[index] ?? newPartition(group, index)
   const { next, records, attempts, reason } = partition
   const start = Math.max(partition.start, log?.start ?? 0)
-  let oldestOffset = Math.max(next, start)
-  let lag = Math.max(0, (log?.end ?? 0) - oldestOffset)
+  const unseenFrom = ahead?.to ?? Math.max(next, start)
+  let oldestOffset = ahead?.offsets[0] ?? unseenFrom
+  let lag = (ahead?.offsets.length ?? 0) + Math.max(0, (log?.end ?? 0) - unseenFrom)
   for (const [offset, { state }] of records?.byOffset ?? []) {
     if (state === 'parked' || offset < start) continue
     lag++
@@ -78,8 +81,12 @@ export function partitionView(
     oldestOffset = Math.min(oldestOffset, Math.max(from, start))
   }
   const { leased = 0, waiting = 0, parked = 0 } = records?.counts ?? {}
-  const hasOrderedLease =
-    partition.leaseEnd > next && [...group.deliveries.values()].some(({ id }) => id === partition.fence)
+  const { leaseEnd, fence } = partition
+  const delivery = leaseEnd > next ? [...group.deliveries.values()].find(({ id }) => id === fence) : undefined
+  const orderedLeased = delivery?.runs.reduce(
+    (sum, [, first, count]) => sum + Math.max(0, Math.min(leaseEnd, first + count) - Math.max(next, first)),
+    0,
+  )
   return {
     partition: index,
     nextOffset: next,
@@ -89,7 +96,7 @@ export function partitionView(
     owner: partition.owner,
     releaseInMs: group.mode === 'ordered' ? releaseInMs(partition, at) : undefined,
     stuck: attempts > 0 ? { attempts, reason } : undefined,
-    leased: hasOrderedLease ? partition.leaseEnd - next : leased,
+    leased: orderedLeased ?? leased,
     waiting,
     parked,
   }

@@ -3,7 +3,7 @@ import type { LeaseCommand, LogRange } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
 import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
-import { appendToRuns, type GrowingRun } from './runs.ts'
+import { appendToRuns, lowerBound, type GrowingRun } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
@@ -102,26 +102,31 @@ export class QueueLeases {
     }
   }
 
-  #addNew(draft: Draft, partition: GroupPartition, { end, keys }: LogRange): void {
-    if (partition.seekTo !== undefined) return
+  #addNew(draft: Draft, partition: GroupPartition, { end, sparse, keys }: LogRange): void {
     const state = this.#state
     const { group, next: first } = partition
+    // The position may have moved since the coordinator read the log.
+    if (partition.seekTo !== undefined || first < (sparse?.from ?? 0)) return
     const keyless = leased(UNTRIED, draft)
-    let offset = first
+    let index = sparse === undefined ? first - (keys?.from ?? 0) : lowerBound(sparse.offsets, first)
+    let offset = sparse === undefined ? first : (sparse.offsets[index] ?? end)
     // A record takes at most one place, so the room is measured again only when it may have run out.
-    for (let room = 0; offset < end && draft.remaining > 0; offset++, room--) {
+    for (let room = 0; offset < end && draft.remaining > 0; room--) {
       if (room <= 0) room = state.roomForNew(group, partition)
       if (room <= 0) break
-      // The position may have moved since the coordinator read the keys.
-      const key = group.config.order === 'key' ? keys?.hashes[offset - keys.from] : null
+      const key = group.config.order === 'key' ? keys?.hashes[index] : null
       if (key === undefined) break
       if (key !== null && this.#backlogs.isBusy(partition, key))
         this.#backlogs.enqueue(partition, offset, key)
       else if (add(draft, partition, offset))
         state.setRecord(partition, offset, key === null ? keyless : { ...keyless, key })
       else break
+      index++
+      offset = sparse === undefined ? offset + 1 : (sparse.offsets[index] ?? end)
     }
-    if (offset === first) return
+    if (offset <= first) return
+    if (sparse !== undefined)
+      group.counters.skipped += offset - first - (index - lowerBound(sparse.offsets, first))
     partition.next = offset
     state.save(partition)
     state.passTurn(partition)

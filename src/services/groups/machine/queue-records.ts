@@ -227,6 +227,14 @@ export class QueueRecords {
     return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
   }
 
+  /** Moves the position to the end of a gap. A waiting seek compares its target with the position, which must then stay. */
+  skipGap(partition: GroupPartition, end: number): void {
+    if (partition.seekTo !== undefined) return
+    partition.group.counters.skipped += end - partition.next
+    partition.next = end
+    this.#state.save(partition)
+  }
+
   skipTrimmed(partition: GroupPartition): void {
     this.#backlogs.trim(partition)
     if (partition.next >= partition.start) return

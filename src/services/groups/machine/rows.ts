@@ -33,13 +33,14 @@ const PREFIX = {
 export const ROW_FIELDS = {
   shard: ['now', 'serial', 'level'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
-    'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof ConsumerGroup)[],
+    'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt',
+    'selection'] satisfies (keyof ConsumerGroup)[],
   member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof GroupPartition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
     'worker', 'taken'] satisfies (keyof Delivery)[],
-  backlog: ['partition', 'key', 'from', 'count', 'wasCut'] satisfies (keyof Backlog)[],
+  backlog: ['partition', 'key', 'from', 'count', 'wasCut', 'last', 'wasTrimmed'] satisfies (keyof Backlog)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],
 }

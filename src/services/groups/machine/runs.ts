@@ -33,6 +33,17 @@ export function recordsInRuns(runs: readonly RecordRun[]): RecordId[] {
   return records
 }
 
+/** The index of the first element that is not below the value. */
+export function lowerBound(sorted: readonly number[], value: number): number {
+  let low = 0
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >> 1
+    if (sorted[middle]! < value) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
 export type RecordOutcome = NonNullable<SettleCommand['rest']>
 
 /** What a settle command says about one record of its delivery. */

@@ -89,6 +89,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.state.deadlines.firstMs
   }
 
+  /** The partitions of all groups together. */
+  get partitionCount(): number {
+    return this.#parts.state.totals.partitions
+  }
+
   group(id: number): ConsumerGroup | undefined {
     return this.#parts.state.groups.get(id)
   }
@@ -237,6 +242,9 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       case 'refill':
         backlogs.refill(group, command)
         return {}
+      case 'skip':
+        admin.skip(group, command.gaps)
+        return {}
       case 'grow':
         admin.grow(group, command.partitions)
         return {}
@@ -254,7 +262,9 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       if (delivery === undefined || delivery.wasRepeated)
         return { settled: 0, lost: [], expiresAt: undefined }
     }
-    return deliveries[group.mode].settle(group, command)
+    const result = deliveries[group.mode].settle(group, command)
+    if (command.gaps !== undefined) this.#parts.admin.skip(group, command.gaps)
+    return result
   }
 
   #lease(group: ConsumerGroup, command: LeaseCommand): ResultOf<'lease'> {

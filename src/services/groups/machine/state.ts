@@ -1,6 +1,7 @@
 // The state of a group. Only the machine changes it. Names that end in `At` or `By` are shard time, and `AtMs` is epoch time.
 // A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
 import type { Silence } from '../port/groups.ts'
+import type { Selection } from '../../log/port/selection.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { Results, RecordRun } from './commands.ts'
 import type { OpenRecords } from './open-records.ts'
@@ -15,6 +16,8 @@ export interface ConsumerGroup {
   readonly topicId: string
   readonly name: string
   readonly mode: GroupMode
+  /** Only the coordinator looks at it. The machine learns from commands which offsets match. */
+  readonly selection: Selection | undefined
   readonly createRequest: string
   config: GroupConfig
   paused: boolean
@@ -93,10 +96,14 @@ export interface Backlog {
   readonly partition: number
   readonly key: number
   from: number
-  /** After a trim or a seek, this can be too high. */
+  /** The offset of its last record. */
+  last: number
+  /** After a trim, a seek or compaction, this can be too high. */
   count: number
   /** A seek has made some of the counted records new again, so missing ones are not lost. */
   wasCut: boolean
+  /** Without a trim, missing records have vanished into gaps, and are not lost. */
+  wasTrimmed: boolean
 }
 
 export interface StoredMember {
@@ -137,7 +144,10 @@ export interface Delivery {
 export type Entity = ConsumerGroup | GroupPartition | StoredMember | Delivery | Backlog
 
 export function newGroup(
-  fields: Pick<ConsumerGroup, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
+  fields: Pick<
+    ConsumerGroup,
+    'id' | 'topicId' | 'name' | 'mode' | 'selection' | 'createRequest' | 'config' | 'usedAtMs'
+  >,
 ): ConsumerGroup {
   return {
     kind: 'group',
@@ -145,6 +155,7 @@ export function newGroup(
     topicId: fields.topicId,
     name: fields.name,
     mode: fields.mode,
+    selection: fields.selection,
     createRequest: fields.createRequest,
     config: fields.config,
     paused: false,
@@ -165,7 +176,7 @@ export function newGroup(
     parked: 0,
     backlogCount: 0,
     isDeleted: false,
-    counters: { done: 0, failed: 0, silent: 0, released: 0, moves: 0 },
+    counters: { done: 0, failed: 0, silent: 0, released: 0, skipped: 0, moves: 0 },
   }
 }
 

@@ -15,6 +15,12 @@ export interface Availability {
   readonly retryAt: number | undefined
 }
 
+/** What the coordinator has read ahead of a position: all records of the group up to `to`. */
+export interface RecordsAhead {
+  readonly offsets: readonly number[]
+  readonly to: number
+}
+
 /** Why a partition got its current fence. */
 export type FenceCause = 'assigned' | 'failed' | 'seek'
 
@@ -46,6 +52,8 @@ export interface GroupCounters {
   failed: number
   silent: number
   released: number
+  /** Offsets that were passed or finished because the group has no record there. */
+  skipped: number
   /** Assignments of a partition to a member. */
   moves: number
 }

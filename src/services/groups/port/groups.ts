@@ -15,6 +15,7 @@ import type {
   RecordState,
 } from './status.ts'
 import type { CommittedBatch, StoredRecord } from '../../log/port/record.ts'
+import type { Selection } from '../../log/port/selection.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 
@@ -41,6 +42,8 @@ export interface ConsumerGroups {
     group: GroupRef,
     spec: {
       readonly mode: GroupMode | undefined
+      /** From `parseSelection`. */
+      readonly selection?: Selection | undefined
       readonly config: Partial<GroupConfig>
       readonly starts: readonly GroupPosition[]
     },
@@ -144,6 +147,8 @@ export interface Fetched {
   readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | 'limited' | undefined
   /** The only record may be killing its workers. The worker should hold no other. */
   readonly isIsolated: boolean
+  /** What the coordinator has scanned for the group's selection since the last fetch of any worker. */
+  readonly scannedBytes?: number | undefined
   /** The records of `FetchRequest.settle` that the caller no longer held. */
   readonly lost: readonly RecordId[]
 }

@@ -9,6 +9,7 @@ import {
   type Setting,
 } from '../../../base/settings.ts'
 import { TOPIC_NAME } from '../../../base/topic.ts'
+import type { Selection } from '../../log/port/selection.ts'
 
 /** `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time. */
 export const GROUP_MODES = ['ordered', 'queue'] as const
@@ -168,11 +169,19 @@ export function groupConfigProblem(
   )
 }
 
+interface Definition {
+  readonly mode: GroupMode
+  /** In its canonical form. */
+  readonly selection?: Selection | undefined
+}
+
 export function groupDifferences(
-  asked: { readonly mode?: GroupMode | undefined; readonly config?: ChangeOf<GroupConfig> | undefined },
-  actual: { readonly mode: GroupMode; readonly config: GroupConfig },
+  asked: ChangeOf<Definition> & { readonly config?: ChangeOf<GroupConfig> | undefined },
+  actual: Definition & { readonly config: GroupConfig },
 ): Difference[] {
   const differences = groupSettings.differences(asked.config ?? {}, actual.config)
+  if (asked.selection !== undefined && JSON.stringify(asked.selection) !== JSON.stringify(actual.selection))
+    differences.unshift({ field: 'selection', asked: asked.selection, actual: actual.selection ?? null })
   if (asked.mode === undefined || asked.mode === actual.mode) return differences
   return [{ field: 'mode', asked: asked.mode, actual: actual.mode }, ...differences]
 }

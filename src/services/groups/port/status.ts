@@ -1,3 +1,4 @@
+import type { Selection } from '../../log/port/selection.ts'
 import type { GroupConfig, GroupMode } from './settings.ts'
 
 /** The API writes it as `0@17`. */
@@ -17,6 +18,8 @@ export interface GroupInfo {
   /** Changes if the group is deleted and created again. */
   readonly id: number
   readonly mode: GroupMode
+  /** Fixed at its creation. All other records are gaps for this group. */
+  readonly selection?: Selection | undefined
   readonly config: GroupConfig
   readonly paused: boolean
   /** Changes with every change by an administrator. Used as the ETag. */

@@ -4,7 +4,7 @@ import { WorkQueue } from '../../../base/pools/work-queue.ts'
 import { formatBallot } from '../../../consensus/paxos/ballot.ts'
 import type { Entry } from '../../../consensus/paxos/state.ts'
 import type { LogStore, BatchLocation } from '../../../replication/storage/log-store.ts'
-import type { ReadBounds } from '../port/log.ts'
+import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/committed-batch.ts'
 import { takeUpTo } from './offsets.ts'
@@ -76,10 +76,14 @@ export class BatchSource {
   }
 
   /**
-   * The batch that holds a committed record, for readers that take a few records at a time and in no fixed order. On a miss,
-   * `fetch` reads from that batch on, at any replica. The result is kept, or each record would load and decode a whole batch.
+   * See `PartitionLog.batchAt`. On a miss, `fetch` reads from the offset on, at any replica. The result is kept, or each record
+   * would load and decode a whole batch.
    */
-  async batchAt(group: GroupId, offset: number, fetch: () => Promise<Batches>): Promise<CommittedBatch> {
+  async batchAt(
+    group: GroupId,
+    offset: number,
+    fetch: () => Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>,
+  ): Promise<CommittedBatch | number> {
     let batch = this.#cached(group, offset)
     if (batch === undefined && this.#fetching.has(group)) {
       // Concurrent readers are usually adjacent.
@@ -87,10 +91,13 @@ export class BatchSource {
       batch = this.#cached(group, offset)
     }
     if (batch !== undefined) return batch
-    const fetching = fetch().then((batches) => {
+    const fetching = fetch().then(({ batches, nextOffset }) => {
+      const [first] = batches
+      if (first === undefined) return nextOffset
       // The local replica has already kept what it read.
-      if (this.#cached(group, offset) === undefined) this.#shared.pages.add(group, batches)
-      return batches[0]!
+      if (this.#cached(group, Math.max(offset, first.baseOffset)) === undefined)
+        this.#shared.pages.add(group, batches)
+      return first
     })
     const forget = () => this.#fetching.delete(group)
     this.#fetching.set(group, fetching.then(forget, forget))

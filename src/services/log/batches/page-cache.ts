@@ -8,6 +8,8 @@ export const PAGES_MAX = 256
 const AHEAD_PART = 2 / 3
 /** A page that was read ahead may be evicted if its reader has not returned for this long. */
 const IDLE_MS_MAX = 2_000
+/** No event tells this broker that another one has erased a record, so it uses that broker's pages only for this long. */
+export const FOREIGN_MS_MAX = 2_000
 
 /** A replica, for the pages from its own disk, or a partition, for those from other brokers. */
 export type PageOwner = symbol | GroupId
@@ -19,6 +21,7 @@ interface Page {
   readonly start: number
   readonly end: number
   readonly bytes: number
+  readonly loadedAtMs: number
 }
 
 /** Keeps recently loaded batches of all partitions. It evicts the pages that were read to their end first. */
@@ -44,6 +47,8 @@ export class PageCache {
   /** The batch that holds `offset`. */
   find(owner: PageOwner, offset: number): CommittedBatch | undefined {
     const page = this.#pageAt(owner, offset)
+    if (page !== undefined && typeof owner !== 'symbol' && this.#nowMs() - page.loadedAtMs > FOREIGN_MS_MAX)
+      return void this.#remove(page)
     const batch = page?.batches[batchIndex(page.batches, 0, offset)]
     if (page !== undefined) this.#used(page, batch)
     return batch
@@ -80,7 +85,14 @@ export class PageCache {
   /** Adds at least one batch. Their reader has taken them up to `lastTaken`. */
   add(owner: PageOwner, batches: readonly CommittedBatch[], lastTaken = batches.at(-1)): void {
     const bytes = batches.reduce((sum, batch) => sum + heldBytesOf(batch), 0)
-    const page = { owner, batches, start: batches[0]!.baseOffset, end: batches.at(-1)!.endOffset, bytes }
+    const page = {
+      owner,
+      batches,
+      start: batches[0]!.baseOffset,
+      end: batches.at(-1)!.endOffset,
+      bytes,
+      loadedAtMs: this.#nowMs(),
+    }
     const pages = this.#byOwner.get(owner) ?? []
     this.#byOwner.set(owner, pages)
     pages.push(page)

@@ -33,7 +33,7 @@ test('a repeated lease returns the same delivery, and a repeated settle the same
   const how = { nack: [{ partition: 0, offset: 0 }], ...ALL_DONE }
   for (const _ of upTo(2))
     assert.deepEqual(group.settle(lease, how), { settled: 2, lost: [], expiresAt: undefined })
-  assert.deepEqual(group.state.counters, { done: 1, failed: 1, silent: 0, released: 0, moves: 0 })
+  assert.deepEqual(group.state.counters, { done: 1, failed: 1, silent: 0, released: 0, skipped: 0, moves: 0 })
 })
 
 test('a lease that is repeated after its delivery ended is out of reach of the old token', () => {

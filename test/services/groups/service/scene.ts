@@ -4,11 +4,13 @@ import { Shard } from '../../../../src/services/groups/coordinator/shard.ts'
 import { shardIndex } from '../../../../src/services/groups/shard-router.ts'
 import type { Fetched, FetchRequest, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import type { GroupConfig, GroupMode } from '../../../../src/services/groups/port/settings.ts'
+import type { Selection } from '../../../../src/services/log/port/selection.ts'
 import { TestCluster, type ClusterOptions } from '../../../support/cluster.ts'
 
 interface SceneOptions extends ClusterOptions {
   readonly mode?: GroupMode
   readonly group?: Partial<GroupConfig>
+  readonly selection?: Selection
   readonly partitions?: number
   readonly replicationFactor?: number
 }
@@ -26,7 +28,7 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
   )
   const ref = { topic, name: 'mailer' }
   const config = { leaseMs: 5_000, ...options.group }
-  await cluster.finish(first.groups.create(ref, { mode, config, starts: [] }))
+  await cluster.finish(first.groups.create(ref, { mode, selection: options.selection, config, starts: [] }))
   await cluster.until(() => {
     for (const { group, replicas } of topic.partitions)
       for (const id of replicas) assert.ok(cluster.broker(id).node.router.reachesLeader(group))

@@ -200,11 +200,9 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
   /** Errors: 'draining', 'invalid-field', and those of `findGroupTarget` and `join`. */
   async start(): Promise<void> {
     const { caller } = this.#link
-    const { id, sid, topic, from, group } = this.#frame
+    const { id, sid, topic, from, selection, group } = this.#frame
     if (caller.service.closing.aborted) throw draining()
-    const excluded = (['cursor', 'partitions', 'selection'] as const).find(
-      (field) => this.#frame[field] !== undefined,
-    )
+    const excluded = (['cursor', 'partitions'] as const).find((field) => this.#frame[field] !== undefined)
     if (excluded !== undefined) {
       const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
       throw fieldError(
@@ -214,7 +212,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
         hint,
       )
     }
-    const target = await findGroupTarget(caller, { ...group, topic, group: group!.name, from })
+    const target = await findGroupTarget(caller, { ...group, topic, group: group!.name, from, selection })
     const { mode, group: ref, terms } = target
     const about = {
       leaseMs: terms.leaseMs,
