@@ -5,7 +5,7 @@ import { keyOfRecord } from '../records/record-codec.ts'
 /** Calls `visit` for each record of an encoded batch that has a key. `index` counts all records. */
 export function eachKey(body: Uint8Array, visit: (key: Buffer, index: number) => void): void {
   const bytes = asBuffer(body)
-  eachRecord(bytes, peekBatch(bytes), (start, end, index) => {
+  eachRecord(bytes, peekBatch(bytes, true), (start, end, index) => {
     const key = keyOfRecord(bytes.subarray(start, end))
     if (key !== undefined) visit(key, index)
   })

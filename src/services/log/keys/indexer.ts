@@ -43,6 +43,7 @@ export class Indexer implements IndexHost {
   readonly #indexes = new Set<KeyIndex>()
   /** In the order of their turns. */
   readonly #due = new Set<KeyIndex>()
+  readonly #warned = new WeakSet<KeyIndex>()
   #verification: { readonly steps: AsyncGenerator<void, void>; readonly database: KeyDatabase } | undefined
   #verifyAtMs: number
   #timer: Timer | undefined
@@ -183,8 +184,14 @@ export class Indexer implements IndexHost {
       if (!this.#due.delete(index)) continue
       const [epoch, rowCount] = [index.epoch, rows.length]
       const progress = await this.#advance(index, database, rows).catch((error: unknown) => {
-        if (!(error instanceof SynodError))
-          this.#node.logger.debug({ error }, 'The key index cannot read its log.')
+        if (!(error instanceof SynodError) && !this.#warned.has(index)) {
+          this.#warned.add(index)
+          const facts = { error, group: index.partition.group }
+          this.#node.logger.warn(
+            facts,
+            'The key index cannot read the records of a partition. It keeps trying.',
+          )
+        }
         failed.push(index)
       })
       if (progress === undefined || index.epoch !== epoch) rows.length = rowCount
