@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/replication/hosting/stored-group.ts'
-import { OneAtATime } from '../../src/services/log/retention/late-checkpoints.ts'
+import { OneAtATime } from '../../src/base/time/one-at-a-time.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
 import { BatchSource } from '../../src/services/log/batches/batch-source.ts'
 import { NO_BALLOT, type Ballot } from '../../src/consensus/paxos/ballot.ts'

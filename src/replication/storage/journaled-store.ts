@@ -1,7 +1,9 @@
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { GarbageCollector } from './gc/collector.ts'
+import { Reclaimer } from './gc/reclaimer.ts'
 import { PERMANENT, groupOfIncarnation } from './gc/group-incarnations.ts'
+import { Purger } from './gc/purger.ts'
 import { Scrub } from './gc/scrub.ts'
 import { Sweeper } from './gc/sweeper.ts'
 import { identityPut, openIdentity } from './identity.ts'
@@ -28,7 +30,7 @@ import { readClean, writeClean, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
 import { StoreReader } from './read/store-reader.ts'
 import { recoverStore, type Recovered } from './recovery/recovery.ts'
-import { indexDamageOf } from './storage-errors.ts'
+import { DamagedStoreError, indexDamageOf, storeStopped } from './storage-errors.ts'
 
 /** The only implementation of LogStore, over LevelDB or in-memory databases. Reads are in the base class. */
 export class JournaledStore extends StoreReader implements LogStore {
@@ -40,6 +42,7 @@ export class JournaledStore extends StoreReader implements LogStore {
   protected readonly guard: IndexGuard
   readonly #scrub: Scrub
   readonly #flusher: IndexFlusher
+  #purger: Purger | undefined
   #identity: StoreIdentity
   #assignedLsn = 0
   /** LSN of the last durable record that belongs to a group. */
@@ -152,7 +155,7 @@ export class JournaledStore extends StoreReader implements LogStore {
       this.incarnations.found(number)
       this.incarnations.end(number, minConfiguration)
     }
-    this.#flusher.start(this.#sweeperOf(recovered))
+    this.#startCollecting(recovered)
     this.isRecovered = true
     return recovered.groups.map((found) => ({ ...found, group: groupOfIncarnation(found.group) }))
   }
@@ -197,6 +200,7 @@ export class JournaledStore extends StoreReader implements LogStore {
         this.#lastGroupLsn = lsn
         this.index.recordPersist(group, firstLsn, indexedParts(lsn, group, parts))
         this.#flusher.noticeChange()
+        if (parts.state !== undefined && this.index.trimmed.has(group)) this.#purger?.notice()
       },
       onDurable: write.onDurable,
       onFailed: ignore,
@@ -243,12 +247,19 @@ export class JournaledStore extends StoreReader implements LogStore {
       this.#lastGroupLsn = lsn
       this.index.recordDeletion(number, deleted)
       this.#flusher.addDeleted(number, deleted)
+      this.#purger?.notice()
     })
   }
 
   async scrub(bytesPerSecondMax: number): Promise<ScrubResult> {
     this.#checkOpen()
     return await this.#scrub.run(bytesPerSecondMax)
+  }
+
+  async purge(): Promise<void> {
+    if (this.#purger === undefined || this.#isClosed) throw storeStopped()
+    await this.#purger.purge()
+    await this.#files.clearSetAside?.()
   }
 
   usage(): StoreUsage {
@@ -264,6 +275,7 @@ export class JournaledStore extends StoreReader implements LogStore {
     if (this.#isClosed) return
     this.#isClosed = true
     await this.#scrub.stop()
+    await this.#purger?.stop()
     await this.#flusher.stop(() => this.#writer.drained())
     await this.#files.journal.close()
     await this.#files.index.close()
@@ -281,22 +293,47 @@ export class JournaledStore extends StoreReader implements LogStore {
     }
   }
 
-  #sweeperOf({ floor, deleted, lastLsn }: Recovered): Sweeper {
-    const collector = new GarbageCollector(this.#files.journal, this.index, floor, {
+  #startCollecting({ floor, deleted, lastLsn }: Recovered): void {
+    const { index } = this
+    const { journal } = this.#files
+    const [writer, flusher, tuning] = [this.#writer, this.#flusher, this.#tuning]
+    const reclaimer = new Reclaimer(journal, {
       ...this.#options,
-      tuning: this.#tuning,
+      oldestPendingMs: () => writer.oldestPendingMs,
+    })
+    const onStopped = (error: unknown) => {
+      if (indexDamageOf(error) === undefined) this.#fail(error)
+      else this.guard.notice(error)
+    }
+    const collector = new GarbageCollector(journal, index, floor, {
+      tuning,
+      reclaimer,
+      writer,
       countGroups: () => ({ groupCount: this.#firstLsns.size, lastLsn: this.#assignedLsn }),
-      durableLsn: () => Math.max(lastLsn, this.#writer.durableLsn),
-      oldestPendingMs: () => this.#writer.oldestPendingMs,
-      writer: this.#writer,
-      onChange: () => this.#flusher.noticeChange(),
-      onStopped: (error) => {
-        if (indexDamageOf(error) === undefined) this.#fail(error)
-        else this.guard.notice(error)
-      },
+      durableLsn: () => Math.max(lastLsn, writer.durableLsn),
+      onChange: () => flusher.noticeChange(),
+      onStopped,
     })
     const unfreed = new Map([...deleted].filter(([, row]) => !row.isFreed))
-    return new Sweeper(this.index, collector, { unfreed, stepCountMin: this.#tuning.sweepCountMax })
+    const sweeper = new Sweeper(index, collector, { unfreed, stepCountMin: tuning.sweepCountMax })
+    flusher.start(sweeper)
+    this.#purger = new Purger({
+      ...this.#options,
+      journal,
+      index,
+      writer,
+      flusher,
+      sweeper,
+      collector,
+      reclaimer,
+      delayMs: tuning.purgeDelayMs,
+      onFailed: (error) => {
+        // A record that cannot be read must not stop the broker.
+        if (!(error instanceof DamagedStoreError)) onStopped(error)
+        else this.#options.onWarning?.(`Deleted records may remain on the disk. ${error.message}`)
+      },
+    })
+    if (deleted.size > 0 || index.trimmed.size > 0) this.#purger.notice()
   }
 
   #writeRecord(encode: (key: Buffer) => Buffer, record: (lsn: number) => void): Promise<void> {

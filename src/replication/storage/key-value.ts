@@ -41,6 +41,11 @@ export interface KeyValue {
    * key's put and its delete: LevelDB writes its buffer unmerged. Also makes all previously completed batches durable.
    */
   compact(range: KeyRange): Promise<void>
+  /**
+   * Waits for the reads in progress, and says whether any read has run since the last call. A read keeps the values and files
+   * that it can see, also through a compaction. A database in memory does not need this.
+   */
+  outlastReads?(): Promise<boolean>
   close(): Promise<void>
 }
 

@@ -184,6 +184,13 @@ export interface LogStore {
   retiredAt(group: GroupId): number
   /** Reads all live data once, at a limited rate, and reports damage to `onDamaged`. Ends early if the store closes. */
   scrub(bytesPerSecondMax: number): Promise<ScrubResult>
+  /**
+   * Resolves when no file holds the entries that were deleted, trimmed or replaced before the call (gc/DESIGN.md#purging). Calls
+   * share the work. Rejects with a message for the operator if it cannot be sure of that.
+   */
+  purge(): Promise<void>
+  /** Where the group's log durably begins. Undefined if the store has nothing of the group, or has durably deleted it. */
+  firstSlot(group: GroupId): Slot | undefined
   /** Approximate size of a group's entries. */
   groupBytes(group: GroupId): number
 

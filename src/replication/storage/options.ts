@@ -35,6 +35,8 @@ export interface StoreTuning {
   readonly sweepWindowCountMax: number
   /** Minimum share of garbage for which rewriting a window pays off. */
   readonly sweepShareMin: number
+  /** All other garbage is purged this long after a deletion or a trim, unless the last purge was costly. */
+  readonly purgeDelayMs: number
 }
 
 /** LevelDB's write buffer for the index. */
@@ -54,6 +56,7 @@ export const DEFAULT_STORE_TUNING: StoreTuning = {
   sweepWindowBytes: 16 * 1024 * 1024,
   sweepWindowCountMax: 50_000,
   sweepShareMin: 1 / 8,
+  purgeDelayMs: 30_000,
 }
 
 /** The host supplies the clock, timers and randomness, so that simulators can control them. */
@@ -83,6 +86,8 @@ export interface StoreFiles {
   readonly notes: Notes
   /** Replaces the index with an empty database. Default: delete all rows. */
   readonly setIndexAside?: () => Promise<void>
+  /** Deletes an index that was set aside. Throws DataFolderError if a whole store was, which may hold the only copy of some data. */
+  readonly clearSetAside?: () => Promise<void>
 }
 
 /** Metrics of one synced batch. */

@@ -54,3 +54,8 @@ export function indexDamageOf(error: unknown): string | undefined {
 export function groupGone(group: GroupId, cause?: unknown): SynodError {
   return new SynodError('not-found', `Group ${group} was deleted.`, { cause })
 }
+
+/** Ends background work when the store closes or fails. */
+export function storeStopped(): Error {
+  return new Error('Its store is closing, or its index is damaged. Restart the broker.')
+}

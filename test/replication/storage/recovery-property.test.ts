@@ -3,6 +3,8 @@ import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { JournaledStore } from '../../../src/replication/storage/journaled-store.ts'
+import { decodeRecord } from '../../../src/replication/storage/journal/journal-record.ts'
+import { JOURNAL_TAG, numberOf } from '../../../src/replication/storage/keys.ts'
 import type { RecoveredGroup } from '../../../src/replication/storage/log-store.ts'
 import { MemoryNotes, memoryDisk, type MemoryDisk } from '../../support/memory/log-store.ts'
 import { MemoryKeyValue } from '../../support/memory/key-value.ts'
@@ -11,7 +13,7 @@ import type { Entry, StateRecord } from '../../../src/consensus/paxos/state.ts'
 import type { Write } from '../../../src/consensus/paxos/effects.ts'
 import { groupId, slot, type GroupId } from '../../../src/base/ids.ts'
 import { crashingFiles, type CrashingFiles } from './crashing-disk.ts'
-import { bodiesOf, persist, SampleLog, TestHost } from './samples.ts'
+import { bodiesOf, persist, rowsWithTag, SampleLog, TestHost } from './samples.ts'
 
 type Loss = 'nothing' | 'end' | 'holes' | 'unsettled' | 'folder'
 type Command =
@@ -24,6 +26,7 @@ type Command =
   | { readonly kind: 'promise' | 'cut' | 'apply'; readonly group: number; readonly at: number }
   | { readonly kind: 'delete' | 'retire' | 'lost'; readonly group: number }
   | { readonly kind: 'flush' }
+  | { readonly kind: 'purge' }
   | { readonly kind: 'crash'; readonly loss: Loss; readonly pattern: number }
 
 /** How far between what is applied and the end of the log. */
@@ -55,6 +58,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constant('apply' as const), group, at: part }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('lost' as const, 'delete' as const), group }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('retire' as const), group }) },
+  { weight: 1, arbitrary: fc.constant({ kind: 'purge' as const }) },
   { weight: 8, arbitrary: fc.constant({ kind: 'flush' as const }) },
   {
     weight: 2,
@@ -110,6 +114,7 @@ class Run {
       await turn()
       return
     }
+    if (command.kind === 'purge') return await this.purge()
     if (command.kind === 'crash') return await this.crash(command.loss, command.pattern)
     const id = groupId(command.group)
     if (this.deleted.has(id)) return
@@ -148,6 +153,19 @@ class Run {
         this.store.append({ group: id, writes: [{ kind: 'state', state }], onDurable: () => {} })
         return await this.crash('nothing', 0)
       }
+    }
+  }
+
+  /** Afterwards the first entry of every journal record is live. */
+  async purge(): Promise<void> {
+    await this.store.purge()
+    const live = new Set(
+      [...this.groups.values()].flatMap(({ entries }) => entries.map(({ chain }) => chain)),
+    )
+    for (const { key, value } of await rowsWithTag(this.#files.journal, JOURNAL_TAG.RECORD)) {
+      const record = decodeRecord(key, value)
+      const first = record?.kind === 'persist' ? record.entries[0] : undefined
+      assert.ok(first === undefined || live.has(first.chain), `record ${numberOf(key)} is garbage`)
     }
   }
 

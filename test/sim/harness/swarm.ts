@@ -103,6 +103,7 @@ export function drawDisk(random: Random) {
       sweepCountMin: random.pick([1, 10, 1_000]),
       sweepCountMax: random.pick([3, 1_000]),
       sweepWindowBytes: 4_000,
+      purgeDelayMs: random.pick([300, 30_000]),
     },
   }
 }

@@ -5,7 +5,7 @@ import type { JournalWriter } from '../journal/journal-writer.ts'
 import type { KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { StoreTuning } from '../options.ts'
-import { BackgroundPace, type BackgroundPaceOptions } from './background-pace.ts'
+import { TABLE_BYTES, type Reclaimer } from './reclaimer.ts'
 
 /** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80
@@ -21,12 +21,12 @@ const GROWTH_SHARE = 1 / 4
 /** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
 const FREED_GROUPS_MAX = 64
 
-export interface CollectorOptions extends BackgroundPaceOptions {
+export interface CollectorOptions {
+  readonly reclaimer: Reclaimer
   readonly tuning: StoreTuning
   /** The number of existing groups, and the LSN at which that number is valid. */
   readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
   readonly durableLsn: () => number
-  readonly nowMs: () => number
   readonly writer: JournalWriter
   /** Called after a change to the index's pending layer. */
   readonly onChange: () => void
@@ -55,6 +55,8 @@ interface Window {
  * never exceeds the LSN that the index has in synced tables, and stays below the newest record.
  */
 export class GarbageCollector {
+  /** Some superseded records may have no garbage row, because of a power failure or a damaged row. A purge resets it. */
+  mayHaveLeaks = true
   readonly #journal: KeyValue
   readonly #index: LogIndex
   readonly #options: CollectorOptions
@@ -65,22 +67,22 @@ export class GarbageCollector {
   #left = { count: 0, bytes: 0 }
   readonly #freedGroups: GroupId[] = []
   #running: Promise<void> | undefined
-  readonly #pace: BackgroundPace
+  readonly #reclaimer: Reclaimer
 
   constructor(journal: KeyValue, index: LogIndex, floor: Floor, options: CollectorOptions) {
     this.#journal = journal
     this.#index = index
     this.#floor = floor
     this.#options = options
-    this.#pace = new BackgroundPace(options)
+    this.#reclaimer = options.reclaimer
   }
 
   /** Starts a background pass if there is enough garbage. Call it after an index batch. */
   startWhenDue(): void {
-    if (this.#running !== undefined || this.#pace.isStopped || !this.#isDue) return
+    if (this.#running !== undefined || this.#reclaimer.isStopped || !this.#isDue) return
     this.#running = this.#collect()
       .catch((error: unknown) => {
-        this.#pace.stop()
+        this.#reclaimer.stop()
         this.#options.onStopped(error)
       })
       .finally(() => (this.#running = undefined))
@@ -93,7 +95,7 @@ export class GarbageCollector {
 
   /** Resolves when the current window is finished. */
   async stop(): Promise<void> {
-    this.#pace.stop()
+    this.#reclaimer.stop()
     await this.#running
   }
 
@@ -115,26 +117,60 @@ export class GarbageCollector {
     const left = { count: 0, bytes: 0 }
     const hasGarbage = (await this.#garbage(1, this.#options.durableLsn(), 1)).length > 0
     if (!hasGarbage && this.#freedGroups.length === 0) return
-    await this.#index.settle()
-    await this.#compactFreedGroups()
-    // Values must be in tables before their deletes are written, or the deletes free nothing.
-    await this.#compact(this.#journal, { from: FLOOR_KEY, below: FLOOR_KEY })
-    const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
-    let fromLsn = 1
-    while (!this.#pace.isStopped) {
-      // Include garbage created during this pass. With a short retention, that is most of it.
-      const windowBytes = this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
-      const window = await this.#nextWindow(fromLsn, floorLsn, windowBytes)
-      if (window === undefined) break
+    const floorLsn = await this.#prepare()
+    // Include garbage created during this pass. With a short retention, that is most of it.
+    const windowBytes = () => this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
+    await this.#eachWindow(floorLsn, windowBytes, async (window) => {
       if (window.garbageBytes >= window.bytes * this.#options.tuning.sweepShareMin)
-        await this.#free(window, floorLsn)
-      else {
-        left.count += window.lsns.length
-        left.bytes += window.garbageBytes
-      }
-      fromLsn = window.toLsn + 1
-    }
+        return await this.#free(window, floorLsn)
+      left.count += window.lsns.length
+      left.bytes += window.garbageBytes
+    })
     this.#left = left
+  }
+
+  /** Frees all records that have a garbage row, however thinly they lie. Returns the live bytes that this has rewritten. */
+  async freeAll(): Promise<number> {
+    const floorLsn = await this.#prepare()
+    let liveBytes = 0
+    await this.#eachWindow(
+      floorLsn,
+      () => this.#options.tuning.sweepWindowBytes,
+      async (window) => {
+        const bytes = await this.#bytesOf(window.fromLsn, window.lsns.at(-1) ?? window.fromLsn)
+        liveBytes += Math.max(0, bytes - window.garbageBytes) + TABLE_BYTES
+        await this.#free(window, floorLsn)
+      },
+    )
+    this.#left = { count: 0, bytes: 0 }
+    return liveBytes
+  }
+
+  /** Returns the highest LSN that may be deleted. */
+  #prepare(): Promise<number> {
+    return this.#reclaimer.inTurn(async () => {
+      await this.#index.settle()
+      await this.#compactFreedGroups()
+      const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
+      // Values must be in tables before their deletes are written, or the deletes free nothing.
+      await this.#reclaimer.flush(this.#journal)
+      return floorLsn
+    })
+  }
+
+  async #eachWindow(
+    floorLsn: number,
+    windowBytes: () => number,
+    take: (window: Window) => Promise<void>,
+  ): Promise<void> {
+    for (let fromLsn = 1; fromLsn <= floorLsn && !this.#reclaimer.isStopped;) {
+      const from = fromLsn
+      fromLsn = await this.#reclaimer.inTurn(async () => {
+        const window = await this.#nextWindow(from, floorLsn, windowBytes())
+        if (window !== undefined) await take(window)
+        return (window?.toLsn ?? floorLsn) + 1
+      })
+    }
   }
 
   #windowBytes(garbageBytes: number): number {
@@ -180,16 +216,16 @@ export class GarbageCollector {
   }
 
   async #free(window: Window, floorLsn: number): Promise<void> {
-    await this.#pace.yieldToWrites()
-    if (this.#pace.isStopped) return
+    await this.#reclaimer.yieldToWrites()
+    if (this.#reclaimer.isStopped) return
     await this.#raiseFloor(floorLsn)
     const { sweepCountMax } = this.#options.tuning
-    for (let at = 0; at < window.lsns.length; at += sweepCountMax)
-      await this.#options.writer.delete(window.lsns.slice(at, at + sweepCountMax).map(recordKey))
-    await this.#compact(this.#journal, {
-      from: recordKey(window.fromLsn),
-      below: recordKey(window.toLsn + 1),
+    await this.#reclaimer.supersede(async () => {
+      for (let at = 0; at < window.lsns.length; at += sweepCountMax)
+        await this.#options.writer.delete(window.lsns.slice(at, at + sweepCountMax).map(recordKey))
     })
+    await this.#reclaimer.reclaim({ fromLsn: window.fromLsn, toLsn: window.lsns.at(-1) ?? window.fromLsn })
+    if (window.lsns.length < window.rowKeys.length) this.mayHaveLeaks = true
     this.#index.pending.addOperations(window.rowKeys.map((key) => ({ type: 'del', key })))
     this.#options.onChange()
   }
@@ -197,18 +233,10 @@ export class GarbageCollector {
   async #compactFreedGroups(): Promise<void> {
     for (const group of this.#freedGroups.splice(0)) {
       for (const tag of [INDEX_TAG.RUN, INDEX_TAG.LOCATION, INDEX_TAG.MACHINE]) {
-        if (this.#pace.isStopped) return
-        await this.#compact(this.#index.base, groupRange(tag, group))
+        if (this.#reclaimer.isStopped) return
+        await this.#reclaimer.compact(this.#index.base, groupRange(tag, group))
       }
     }
-  }
-
-  /** Pauses for as long as the compaction took, so that writers have the disk at least half of the time. */
-  async #compact(database: KeyValue, range: Parameters<KeyValue['compact']>[0]): Promise<void> {
-    const { nowMs } = this.#options
-    const startedAtMs = nowMs()
-    await database.compact(range)
-    await this.#pace.pause(nowMs() - startedAtMs)
   }
 
   #garbage(fromLsn: number, toLsn: number, countMax: number): ReturnType<KeyValue['scan']> {

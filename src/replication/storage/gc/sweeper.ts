@@ -32,6 +32,8 @@ export class Sweeper {
   readonly #stepCountMin: number
   /** Deleted groups that may still have rows. */
   readonly #unfreed: Map<GroupId, UnfreedGroup>
+  /** The groups that `sweepAll` still waits for. */
+  #awaited = new Set<GroupId>()
 
   /** `stepCountMin` is the number of rows that a step may free even if none were written. */
   constructor(
@@ -66,6 +68,13 @@ export class Sweeper {
     await sweepEach([...this.#index.trimmed], budget, (group) => this.#freeTrimmed(base, group, budget))
   }
 
+  /** Sweeps these trimmed groups and all deleted ones to their end. `step` must write the index and call `Sweeper.step`. */
+  async sweepAll(trimmed: readonly GroupId[], step: () => Promise<void>): Promise<void> {
+    for (const group of trimmed) this.#index.trimmed.add(group)
+    this.#awaited = new Set([...trimmed, ...this.#unfreed.keys()])
+    while (this.#awaited.size > 0) await step()
+  }
+
   async #freeDeleted(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
     const unfreed = this.#unfreed.get(group)
     if (unfreed === undefined) return
@@ -75,6 +84,7 @@ export class Sweeper {
       this.#unfreed.set(group, unfreed)
       return
     }
+    this.#awaited.delete(group)
     if (unfreed.rowCount === 0) this.#markFreed(group, unfreed.row)
     if (unfreed.rowCount >= COMPACTED_ROW_COUNT_MIN) this.#collector.addFreedGroup(group)
   }
@@ -85,6 +95,7 @@ export class Sweeper {
     trimmed.delete(group)
     const log = groups.get(group)
     if (log !== undefined && !(await freeTrimmed(base, this.#index, log, budget))) trimmed.add(group)
+    else if (!this.#unfreed.has(group)) this.#awaited.delete(group)
     // Each group costs at least one row, so that a step over many groups stays short.
     budget.left--
   }

@@ -1,6 +1,7 @@
 import type { GroupId } from '../../../base/ids.ts'
 import type { Sweeper } from '../gc/sweeper.ts'
 import type { StoreTuning } from '../options.ts'
+import { storeStopped } from '../storage-errors.ts'
 import type { LogIndex } from './log-index.ts'
 import type { DeletedRow } from './rows.ts'
 
@@ -58,6 +59,15 @@ export class IndexFlusher {
       this.#run()
       await this.#running
     }
+  }
+
+  /** Writes all that is pending now, and runs a step of the sweeper. */
+  async flushNow(): Promise<void> {
+    await this.#running
+    if (this.#isStopped) throw storeStopped()
+    this.#run()
+    await this.#running
+    if (this.#isStopped) throw storeStopped()
   }
 
   /** Writes pending changes and stops. `drained` must resolve when the journal is idle. */

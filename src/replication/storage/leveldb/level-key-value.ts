@@ -34,6 +34,8 @@ const READ_AHEAD_BYTES = 1024 * 1024
 export class LevelKeyValue implements KeyValue {
   readonly #folder: string
   readonly #options: LevelOptions
+  readonly #reads = new Set<Promise<unknown>>()
+  #hasRead = false
   #hasFailed = false
   #database: Database
 
@@ -120,17 +122,29 @@ export class LevelKeyValue implements KeyValue {
     await this.#database.del(NO_KEY)
   }
 
+  async outlastReads(): Promise<boolean> {
+    const hasRead = this.#hasRead || this.#reads.size > 0
+    this.#hasRead = false
+    await Promise.allSettled(this.#reads)
+    return hasRead
+  }
+
   async close(): Promise<void> {
     await this.#database.close()
     if (!this.#hasFailed) await this.#options.onClosed?.()
   }
 
   async #read<T>(read: () => Promise<T>): Promise<T> {
+    const reading = read()
+    this.#reads.add(reading)
     try {
-      return await read()
+      return await reading
     } catch (error) {
       const reason = damageOf(error)
       throw reason === undefined ? error : this.#options.damaged(reason)
+    } finally {
+      this.#reads.delete(reading)
+      this.#hasRead = true
     }
   }
 }

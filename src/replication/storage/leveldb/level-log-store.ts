@@ -18,6 +18,7 @@ import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
 import { NotesOnDisk } from '../notes.ts'
 import type { StoreFiles, StoreOptions } from '../options.ts'
+import { clearSetAside } from '../recovery/set-aside.ts'
 import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
 import { CrashLoopGuard } from './crash-loop-guard.ts'
 import { LevelDerivedDatabase } from './level-derived.ts'
@@ -104,7 +105,15 @@ async function openFiles(
     })
     for (const database of [journalFolder, indexFolder]) await makeDatabasePrivate(database)
     const keys = new LevelDerivedDatabase(join(folder, 'keys'), (sentence) => options.onWarning?.(sentence))
-    return { journal, index: index.database, keys, identity, notes, setIndexAside: () => index.setAside() }
+    return {
+      journal,
+      index: index.database,
+      keys,
+      identity,
+      notes,
+      setIndexAside: () => index.setAside(),
+      clearSetAside: () => clearSetAside(folder),
+    }
   } catch (error) {
     await journal.close()
     if (error instanceof DamagedStoreError) throw error

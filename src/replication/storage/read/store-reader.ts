@@ -43,6 +43,10 @@ export abstract class StoreReader {
     return this.index.groups.get(this.incarnations.numberOf(group))?.applied.nextOffset ?? 0
   }
 
+  firstSlot(group: GroupId): Slot | undefined {
+    return this.index.groups.get(this.incarnations.numberOf(group))?.state?.logStart.slot
+  }
+
   groupBytes(group: GroupId): number {
     return this.index.groups.get(this.incarnations.numberOf(group))?.bytes ?? 0
   }

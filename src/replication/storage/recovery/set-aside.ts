@@ -1,8 +1,10 @@
-import { appendFile, mkdir, rename } from 'node:fs/promises'
+import { appendFile, mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exists, syncFolder } from '../folder.ts'
 import { FENCED_FILE } from '../notes.ts'
+import { DataFolderError } from '../storage-errors.ts'
 
+const PREFIX = 'damaged-'
 /** The store's other files. One of them may be the only evidence that the journal must not be used. */
 const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs.json', FENCED_FILE]
 
@@ -11,7 +13,7 @@ const OTHER_FILES = ['index', 'index-damaged', 'keys', 'clean.json', 'short-runs
  * leaves the notes about other stores in place. Safe to repeat after a crash.
  */
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
-  const name = `damaged-${storeId}`
+  const name = PREFIX + storeId
   const place = join(folder, name)
   await mkdir(place, { recursive: true, mode: 0o700 })
   // After each step the next start must see that a store was here, and must not open it. So the journal goes first, and
@@ -24,6 +26,16 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
     await syncFolder(folder)
   }
   return name
+}
+
+/** See `StoreFiles.clearSetAside`. */
+export async function clearSetAside(folder: string): Promise<void> {
+  await rm(join(folder, 'index-damaged'), { recursive: true, force: true })
+  const store = (await readdir(folder)).find((name) => name.startsWith(PREFIX))
+  if (store === undefined) return
+  throw new DataFolderError(
+    `It has set a damaged store aside, which may hold the records. Delete the subfolder ${store} if you no longer need it.`,
+  )
 }
 
 async function freePath(path: string): Promise<string> {

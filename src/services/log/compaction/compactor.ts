@@ -3,7 +3,7 @@ import { InvariantError } from '../../../base/invariant.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
-import type { OneAtATime } from '../retention/late-checkpoints.ts'
+import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { ageLimit } from '../retention/retention.ts'
 import { liesAhead, Round, type Erasure, type RoundParts } from './round.ts'
 

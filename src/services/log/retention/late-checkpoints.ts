@@ -3,6 +3,7 @@ import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { decodeRows } from '../../../replication/storage/index/checkpoint-rows.ts'
 import { slot } from '../../../base/ids.ts'
 import { invariant, InvariantError } from '../../../base/invariant.ts'
+import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
@@ -13,17 +14,6 @@ const DELAY_MS = 1_000
 const STEP_BYTES = 256 * 1024 * 1024
 const PAGE_BYTES = 1024 * 1024
 const PAGE_SLOTS = 1_024
-
-/** Runs the background work of a broker's partitions in turn. */
-export class OneAtATime {
-  #last: Promise<unknown> = Promise.resolve()
-
-  run(work: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(work)
-    this.#last = done.catch(() => undefined)
-    return done
-  }
-}
 
 interface Parts {
   readonly replica: Replica<AppliedBatch>

@@ -18,9 +18,9 @@ import { changesMembers } from '../swarm.ts'
 const TOPICS_MAX = 1_000_000
 /**
  * The timers of an idle broker: heartbeats, disk space, consistency checks, saving the peers' journal positions, two
- * controller loops, peer reachability, and the checks of the clock, the seeds, the health and the lanes.
+ * controller loops, peer reachability, and the checks of the clock, the seeds, the health and the lanes, and the next purge.
  */
-const TIMERS_MAX = 11
+const TIMERS_MAX = 12
 /** Additional timers after membership changes: polling by a metadata learner, and notifying removed brokers. */
 const CHANGE_TIMERS_MAX = 5
 

@@ -1,0 +1,201 @@
+import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { sharedRun } from '../../../base/time/shared-run.ts'
+import { firstSlotOf, type GroupLog } from '../index/group-log.ts'
+import type { IndexFlusher } from '../index/index-flusher.ts'
+import type { LogIndex } from '../index/log-index.ts'
+import type { JournalWriter } from '../journal/journal-writer.ts'
+import type { KeyValue } from '../key-value.ts'
+import { INDEX_TAG, numberOf, recordKey, tagRange } from '../keys.ts'
+import type { StoreOptions } from '../options.ts'
+import { DamagedStoreError, storeStopped } from '../storage-errors.ts'
+import { BackgroundPace } from './background-pace.ts'
+import type { GarbageCollector } from './collector.ts'
+import { TABLE_BYTES, type Reclaimer } from './reclaimer.ts'
+import { markLeaks } from './leaks.ts'
+import { blanked, findRemnants, type Remnant } from './remnants.ts'
+import type { Sweeper } from './sweeper.ts'
+
+/** Purges that nobody has asked for rewrite this much live data on average, */
+const BYTES_PER_MS = 1024
+/** but one of them starts within this time. */
+const REST_MS_MAX = 24 * 3_600_000
+/** A requested purge waits for three times as long as the last one took, up to this. */
+const REQUEST_REST_MS_MAX = 60_000
+const SCAN_PAGE = { countMax: 1_024, bytesMax: 4 * 1024 * 1024 }
+
+export interface PurgerParts extends Pick<StoreOptions, 'nowMs' | 'schedule'> {
+  readonly journal: KeyValue
+  readonly index: LogIndex
+  readonly writer: JournalWriter
+  readonly flusher: IndexFlusher
+  readonly sweeper: Sweeper
+  readonly collector: GarbageCollector
+  readonly reclaimer: Reclaimer
+  readonly delayMs: number
+  /** A purge has failed, and the store is not closing. */
+  readonly onFailed: (error: unknown) => void
+}
+
+/** Removes all dead entries from the files, however few they are: soon after a deletion or a trim, and on request (DESIGN.md#purging). */
+export class Purger {
+  readonly #parts: PurgerParts
+  readonly #rest: BackgroundPace
+  /** The log start up to which each group has been purged. */
+  readonly #purgedTo = new WeakMap<GroupLog, number>()
+  readonly #turns = new OneAtATime()
+  /** When the oldest deletion or trim happened that no purge has begun with. */
+  #noticedAtMs = Infinity
+  #isScheduled = false
+  #restsUntilMs = { timed: 0, requested: 0 }
+
+  constructor(parts: PurgerParts) {
+    this.#parts = parts
+    this.#rest = new BackgroundPace({ schedule: parts.schedule, oldestPendingMs: () => 0 })
+  }
+
+  /** Call it when a group was deleted or trimmed, or may have been before the start. */
+  notice(): void {
+    this.#noticedAtMs = Math.min(this.#noticedAtMs, this.#parts.nowMs())
+    if (!this.#isScheduled) this.#startWhenDue()
+  }
+
+  /** See `LogStore.purge`. */
+  readonly purge = sharedRun(async () => {
+    const { nowMs, collector } = this.#parts
+    await this.#rest.pause(this.#restsUntilMs.requested - nowMs())
+    const startedAtMs = nowMs()
+    do await this.#inTurn(true)
+    while (collector.mayHaveLeaks)
+    this.#restsUntilMs.requested = nowMs() + Math.min(3 * (nowMs() - startedAtMs), REQUEST_REST_MS_MAX)
+  })
+
+  /** Resolves when the current step is finished. */
+  async stop(): Promise<void> {
+    this.#rest.stop()
+    this.#parts.reclaimer.stop()
+    await this.#turns.run(async () => {})
+  }
+
+  #startWhenDue(): void {
+    const { nowMs, schedule, delayMs, reclaimer } = this.#parts
+    const waitMs = Math.max(this.#noticedAtMs + delayMs, this.#restsUntilMs.timed) - nowMs()
+    this.#isScheduled = waitMs !== Infinity && !reclaimer.isStopped
+    if (!this.#isScheduled) return
+    const again = () => this.#startWhenDue()
+    if (waitMs > 0) schedule(again, Math.ceil(waitMs))
+    else void this.#inTurn(false).then(again, again)
+  }
+
+  async #inTurn(findsLeaks: boolean): Promise<void> {
+    try {
+      await this.#turns.run(() => this.#run(findsLeaks))
+    } catch (error) {
+      if (!this.#parts.reclaimer.isStopped) this.#parts.onFailed(error)
+      throw error
+    }
+  }
+
+  async #run(findsLeaks: boolean): Promise<void> {
+    const { index, writer, sweeper, collector, reclaimer, nowMs } = this.#parts
+    this.#checkRunning()
+    // A failed writer drops its callbacks, but counts as drained.
+    await Promise.race([new Promise<void>((resolve) => writer.afterPending(resolve)), writer.drained()])
+    this.#noticedAtMs = Infinity
+    const trimmed = Array.from(index.groups.values(), (log) => ({ log, firstSlot: firstSlotOf(log) })).filter(
+      ({ log, firstSlot }) => firstSlot > (this.#purgedTo.get(log) ?? 1),
+    )
+    await this.#flushIndex()
+    await sweeper.sweepAll(
+      trimmed.map(({ log }) => log.group),
+      () => this.#flushIndex(),
+    )
+    await this.#flushIndex()
+    if (findsLeaks && collector.mayHaveLeaks) await this.#findLeaks()
+    const remnants: Remnant[] = []
+    for (const { log, firstSlot } of trimmed) {
+      this.#checkRunning()
+      remnants.push(...(await findRemnants(index.base, log, firstSlot)))
+    }
+    // A trim during this purge may have made a remnant garbage.
+    await this.#flushIndex()
+    const rewrittenBytes = (await collector.freeAll()) + remnants.length * TABLE_BYTES
+    this.#restsUntilMs.timed = nowMs() + Math.min(rewrittenBytes / BYTES_PER_MS, REST_MS_MAX)
+    const [damagedLsn] = await this.#blank(remnants)
+    await reclaimer.confirm()
+    await reclaimer.inTurn(() => this.#dropOldFiles())
+    this.#checkRunning()
+    if (damagedLsn !== undefined)
+      throw new DamagedStoreError(
+        `Journal record ${damagedLsn} is damaged, and may hold trimmed records. Drain the broker, so that its replicas are deleted.`,
+      )
+    for (const { log, firstSlot } of trimmed) this.#purgedTo.set(log, firstSlot)
+  }
+
+  async #flushIndex(): Promise<void> {
+    this.#checkRunning()
+    await this.#parts.flusher.flushNow()
+  }
+
+  /** Reads the whole journal. Where records are missing, their compaction may have been lost too. */
+  async #findLeaks(): Promise<void> {
+    const { journal, index, collector, reclaimer } = this.#parts
+    const below = recordKey(index.recordedLsn + 1)
+    await this.#flushIndex()
+    const scanFrom = async (fromLsn: number) => {
+      const page = await journal.scan({ from: recordKey(fromLsn), below, ...SCAN_PAGE })
+      if (page.length === 0) return Infinity
+      await markLeaks(index, page)
+      const toLsn = numberOf(page.at(-1)!.key)
+      if (page.length <= toLsn - fromLsn) reclaimer.confirmLater({ fromLsn, toLsn })
+      return toLsn + 1
+    }
+    for (let fromLsn = 1; fromLsn !== Infinity;) {
+      this.#checkRunning()
+      const from = fromLsn
+      fromLsn = await reclaimer.inTurn(() => reclaimer.paced(() => scanFrom(from)))
+    }
+    collector.mayHaveLeaks = false
+  }
+
+  /** Takes turns with the collector, or it could write a record back that was just deleted. Returns the LSNs of damaged records. */
+  async #blank(remnants: readonly Remnant[]): Promise<number[]> {
+    const { journal, writer, reclaimer } = this.#parts
+    const damaged: number[] = []
+    for (const remnant of remnants) {
+      this.#checkRunning()
+      await reclaimer.inTurn(async () => {
+        const key = recordKey(remnant.lsn)
+        const old = await journal.get(key)
+        if (old === undefined) return
+        const value = blanked(remnant, old)
+        if (value === undefined) damaged.push(remnant.lsn)
+        else if (!value.equals(old)) await reclaimer.supersede(() => writer.put(key, value))
+      })
+    }
+    // This includes records that were blanked before a crash.
+    for (const range of await reclaimer.join(remnants.map(({ lsn }) => ({ fromLsn: lsn, toLsn: lsn }))))
+      if (!reclaimer.isStopped) await reclaimer.inTurn(() => reclaimer.reclaim(range))
+    return damaged
+  }
+
+  /**
+   * The rows of state machines hold names that callers chose. A table that comes straight from LevelDB's buffer may have a row
+   * and its deletion. Every such table spans the unused key, so deleting that key makes LevelDB rewrite them.
+   */
+  async #dropOldFiles(): Promise<void> {
+    const { journal, index, reclaimer } = this.#parts
+    const { from: unused } = tagRange(INDEX_TAG.HEAD, INDEX_TAG.HEAD)
+    await index.base.outlastReads?.()
+    await index.base.batch([{ type: 'del', key: unused }], { sync: false })
+    await reclaimer.compact(index.base, { from: unused, below: unused })
+    await reclaimer.compact(index.base, tagRange(INDEX_TAG.MACHINE, INDEX_TAG.MACHINE + 1))
+    for (const database of [journal, index.base]) {
+      await database.outlastReads?.()
+      await reclaimer.flush(database)
+    }
+  }
+
+  #checkRunning(): void {
+    if (this.#parts.reclaimer.isStopped) throw storeStopped()
+  }
+}
