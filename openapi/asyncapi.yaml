@@ -1306,6 +1306,7 @@ components:
             - unsafe-recover
             - restore-replicas
             - rebalance
+            - erase
           description: The kind of change.
         state:
           type: string
@@ -1339,6 +1340,12 @@ components:
         store:
           type: string
           description: The store that replaces the lost store, or that ran a recovery.
+        keyCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of keys that are erased.
+          format: int64
         stepsDone:
           type: integer
           minimum: 0
@@ -1349,7 +1356,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "The total number of steps: partitions, or the phases of a move."
+          description: "The total number of steps: partitions, brokers, or the phases of a move."
           format: int64
         startedAt:
           type: string
@@ -1363,7 +1370,7 @@ components:
           example: 2026-01-31T12:00:00.000Z
         problem:
           type: string
-          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
+          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. For a finished `erase`: what it could not reach."
       required:
         - id
         - kind

@@ -2106,6 +2106,7 @@ components:
             - unsafe-recover
             - restore-replicas
             - rebalance
+            - erase
           description: The kind of change.
         state:
           type: string
@@ -2139,6 +2140,12 @@ components:
         store:
           type: string
           description: The store that replaces the lost store, or that ran a recovery.
+        keyCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of keys that are erased.
+          format: int64
         stepsDone:
           type: integer
           minimum: 0
@@ -2149,7 +2156,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "The total number of steps: partitions, or the phases of a move."
+          description: "The total number of steps: partitions, brokers, or the phases of a move."
           format: int64
         startedAt:
           type: string
@@ -2163,7 +2170,7 @@ components:
           example: 2026-01-31T12:00:00.000Z
         problem:
           type: string
-          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
+          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. For a finished `erase`: what it could not reach."
       required:
         - id
         - kind
@@ -3735,7 +3742,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Retained records that are neither acknowledged nor parked.
+          description: Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
           format: int64
         lagMs:
           type: integer
@@ -3933,6 +3940,8 @@ components:
         id:
           type: string
           description: Changes if the group is deleted and created again.
+        selection:
+          $ref: "#/components/schemas/Selection"
         config:
           $ref: "#/components/schemas/GroupConfig"
         verdict:
@@ -3941,7 +3950,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Retained records that are neither acknowledged nor parked.
+          description: Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
           format: int64
         lagMs:
           type: integer
@@ -4190,7 +4199,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Retained records that are neither acknowledged nor parked.
+          description: Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
           format: int64
         oldestAt:
           type: string
@@ -4309,6 +4318,8 @@ components:
         id:
           type: string
           description: Changes if the group is deleted and created again.
+        selection:
+          $ref: "#/components/schemas/Selection"
         config:
           $ref: "#/components/schemas/GroupConfig"
         positions:
@@ -4349,6 +4360,8 @@ components:
         from:
           type: string
           description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+        selection:
+          $ref: "#/components/schemas/Selection"
         config:
           $ref: "#/components/schemas/GroupConfigChange"
       additionalProperties: false
@@ -5333,6 +5346,22 @@ components:
           description: The brokers that should hold the partition, preferred leader first.
       required:
         - brokers
+      additionalProperties: false
+    Erasure:
+      type: object
+      properties:
+        keys:
+          type: array
+          items:
+            type: string
+          maxItems: 1000
+          description: The keys whose records are erased.
+        keysBase64:
+          type: array
+          items:
+            type: string
+          maxItems: 1000
+          description: "More keys: any bytes, in base64."
       additionalProperties: false
     OperationList:
       type: object
@@ -8842,7 +8871,7 @@ paths:
       tags:
         - groups
       summary: Create a consumer group
-      description: The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+      description: "The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`."
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -9849,6 +9878,53 @@ paths:
                 $ref: "#/components/schemas/Operation"
         default:
           $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/erase:
+    post:
+      operationId: eraseRecords
+      tags:
+        - topics
+      summary: Erase the records of some keys from all disks
+      description: Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              keys:
+                - customer-42
+            schema:
+              $ref: "#/components/schemas/Erasure"
+      responses:
+        "202":
+          description: The operation has started. `Location` shows its progress.
+          headers:
+            Location:
+              schema:
+                type: string
+                description: The URL of the operation.
+                example: /v1/operations/op7
+              required: true
+              description: The URL of the operation.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Operation"
+        default:
+          $ref: "#/components/responses/Problem"
   /v1/operations:
     get:
       operationId: listOperations
@@ -9883,12 +9959,15 @@ paths:
       tags:
         - operations
       summary: Show the progress of an operation
-      description: The cluster keeps the last 1,000 finished operations. Needs `observe`.
+      description: Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
       x-problems:
         - not-found
         - no-leader
         - no-quorum
         - outcome-unknown
+      security:
+        - bearer: []
+        - {}
       parameters:
         - $ref: "#/components/parameters/operation-path"
       responses:

@@ -10,5 +10,6 @@ export function operationText({ kind, broker, topic, partition }: Schemas['Opera
     'unsafe-recover': 'Recovering from a lost majority',
     'restore-replicas': 'Restoring missing replicas',
     rebalance: 'Rebalancing the brokers',
+    erase: `Erasing records of ${topic} from the disks`,
   }[kind]
 }

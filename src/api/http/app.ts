@@ -63,7 +63,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
   const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
   const common = [caller, input, ...(isChange(route) ? [audit(route)] : [])]
   if ('handler' in endpoint)
-    return [...common, validation(route), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
+    return [...common, validation(endpoint), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
   return [...common, ({ env }) => endpoint.serve(env).then(() => ALREADY_SENT)]
 }
 
@@ -82,7 +82,7 @@ function audit(route: Route): MiddlewareHandler<Env> {
  * Applies the route's schemas. The validators of `@hono/zod-openapi` would parse the query a second time and read the body
  * outside the gateway's limits, and they take three times as long as the rest of the app.
  */
-function validation(route: Route): MiddlewareHandler<Env> {
+function validation({ route, hidesBody }: Endpoint): MiddlewareHandler<Env> {
   const readInput = inputReader(route)
   const body = route.request?.body
   const [media] = Object.values(body?.content ?? {})
@@ -96,8 +96,9 @@ function validation(route: Route): MiddlewareHandler<Env> {
     req.addValidatedData('header', headers)
     if (schema instanceof z.ZodObject) {
       const fields = validateBody(schema, env.body, body?.required === true)
-      if (env.changes !== undefined) checkRecordable(fields)
       req.addValidatedData('json', fields)
+      if (hidesBody === true) return next()
+      if (env.changes !== undefined) checkRecordable(fields)
       for (const [name, value] of Object.entries(fields)) env.changes?.set(name, value)
     }
     return next()

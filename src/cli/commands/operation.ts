@@ -7,7 +7,7 @@ import { isWorthRetrying } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { progressBar } from '../process/progress-bar.ts'
-import { table } from '../process/text.ts'
+import { countText, table } from '../process/text.ts'
 import { withAdminOptions, type ClientOptions } from './options.ts'
 
 type Operation = Schemas['Operation']
@@ -79,7 +79,9 @@ function show(operation: Operation, options: ClientOptions, output: Output): voi
   output.line(options.json === true ? JSON.stringify(operation) : operationText(operation))
 }
 
-function subjectText({ topic, partition, replicas, broker }: Operation): string {
+function subjectText({ topic, partition, replicas, broker, keyCount }: Operation): string {
+  if (keyCount === 0) return `trimmed and deleted records of ${topic}`
+  if (keyCount !== undefined) return `${countText(keyCount, 'key')} of ${topic}`
   if (broker !== undefined) return `broker ${broker}`
   if (topic === undefined) return 'all brokers'
   return `partition ${partition} of ${topic} to ${replicas?.join(', ')}`

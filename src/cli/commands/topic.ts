@@ -7,6 +7,7 @@ import type { Output } from '../process/output.ts'
 import { bytesText, countText, settingsText, table } from '../process/text.ts'
 import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
+import { waitFor } from './operation.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
 interface CreateOptions extends ClientOptions {
@@ -20,12 +21,17 @@ interface TrimOptions extends ClientOptions {
   readonly before: number
 }
 
+interface EraseOptions extends ClientOptions {
+  readonly base64?: boolean
+  readonly wait: boolean
+}
+
 const TOPIC = '/v1/topics/{topic}'
 
 export function addTopic(program: Command, output: Output): void {
   const topic = program
     .command('topic')
-    .description('list, create, show, change, trim, export, import and delete topics')
+    .description('list, create, show, change, trim, erase, export, import and delete topics')
 
   withClientOptions(topic.command('list').description('list topics'))
     .option('--prefix <prefix>', 'only names with this prefix', '')
@@ -53,6 +59,16 @@ export function addTopic(program: Command, output: Output): void {
       .requiredOption('--partition <number>', 'partition number', parseWhole)
       .requiredOption('--before <offset>', 'first offset to keep', offset),
   ).action((name: string, options: TrimOptions) => trim(name, options, output))
+  withClientOptions(
+    topic
+      .command('erase')
+      .description('erase the records of some keys from all disks, and wait until they are gone')
+      .argument('<name>')
+      .argument('[keys...]', 'without keys: only what was trimmed, or deleted with the topic'),
+  )
+    .option('--base64', 'the keys are in base64')
+    .option('--no-wait', 'only start the operation')
+    .action((name: string, keys: string[], options: EraseOptions) => erase(name, keys, options, output))
   addExport(topic, output)
   addImport(topic, output)
   withClientOptions(
@@ -127,6 +143,12 @@ async function trim(name: string, options: TrimOptions, output: Output): Promise
       ? JSON.stringify(answer)
       : `Partition ${partition} of ${name} begins at offset ${answer.logStart}.`,
   )
+}
+
+async function erase(name: string, keys: string[], options: EraseOptions, output: Output): Promise<void> {
+  const params = { path: { topic: name } }
+  const body = options.base64 === true ? { keysBase64: keys } : { keys }
+  await waitFor(await dataOf(options.cluster.api.POST(`${TOPIC}/erase`, { params, body })), options, output)
 }
 
 async function remove(

@@ -1,8 +1,12 @@
 import type { Node, RunningService } from '../../replication/node.ts'
 import { GroupAdmin } from '../../replication/routing/group-admin.ts'
 import { Inspector } from '../../replication/routing/inspect.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
 import { ControllerCalls } from './controller-calls.ts'
 import { Controller } from './controller.ts'
+import { DiskChecks } from './erasure/disk-checks.ts'
+import { Eraser } from './erasure/eraser.ts'
+import { requestErasure } from './erasure/request.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 import type { Metadata } from './machine/metadata.ts'
 import { OperationReconciler } from './operations/operation-reconciler.ts'
@@ -11,6 +15,7 @@ import { Operations } from './operations/operations.ts'
 import type { ReconcilerHost } from './operations/reconciler-host.ts'
 import { LeaderBalancer } from './placement/leader-balancer.ts'
 import { LeadershipReports } from './placement/leadership-reports.ts'
+import type { OperationsPort } from './port/operation.ts'
 import type { Topics } from './port/topics.ts'
 import { TopicDirectory } from './topics.ts'
 
@@ -23,18 +28,19 @@ interface Given {
 
 interface Uses {
   readonly metadataGroup: MetadataGroup
+  readonly log: PartitionLog
   readonly trim: Topics['trim']
 }
 
 /** Changes topics, brokers and placements through the controller, and does its work while this broker is the controller. */
 export function metadataService(node: Node<Metadata>, { config, requireWritable }: Given) {
-  return ({ metadataGroup, trim }: Uses) => {
+  return ({ metadataGroup, log, trim }: Uses) => {
     const ownController = new Controller({ ...node, group: metadataGroup })
     const controller = new ControllerCalls(metadataGroup, ownController, node.router, node.newId)
     const directory = new TopicDirectory(metadataGroup, controller, requireWritable)
     const operations = new Operations(metadataGroup, controller, registeredHealth(node.peers))
     const [admin, inspector] = [new GroupAdmin(node), new Inspector(node)]
-    // Every broker runs these two loops, but they act only while it is the controller.
+    // Every broker runs these loops, but they act only while it is the controller.
     const parts = {
       ...node,
       config,
@@ -43,16 +49,24 @@ export function metadataService(node: Node<Metadata>, { config, requireWritable 
       inspector,
       leaderships: new LeadershipReports(node),
     }
-    const [reconciler, balancer] = [new OperationReconciler(parts), new LeaderBalancer(parts)]
+    const disks = new DiskChecks(node)
+    const eraser = new Eraser({ ...parts, log, disks })
+    const [reconciler, balancer] = [new OperationReconciler({ ...parts, eraser }), new LeaderBalancer(parts)]
+    const erase: OperationsPort['erase'] = (...asked) =>
+      requestErasure({ metadata: node.metadata, controller, operations, log }, ...asked)
     reconciler.start()
     if (config.leaderBalance === 'on') balancer.start()
     return {
       ports: {
         topics: Object.assign(directory, { moveLeader: admin.moveLeader.bind(admin), trim }),
-        operations,
+        operations: Object.assign(operations, { erase }),
       },
       provides: { controller, directory, operations, admin, inspector },
+      ready() {
+        disks.isReady = true
+      },
       stop() {
+        eraser.stop()
         reconciler.stop()
         balancer.stop()
       },

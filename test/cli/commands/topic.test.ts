@@ -55,6 +55,16 @@ test('synod topic', async (t) => {
       await assert.rejects(run(trim, offset), CommanderError)
   })
 
+  await t.test('erases keys and waits, and names a key that is not base64 only by its place', async (t) => {
+    const { name, run } = await scene(t)
+    assert.match(
+      await run(`topic erase ${name} YWRh Ym9i --base64`),
+      new RegExp(`^op\\d+ \\(erase, 2 keys of ${name}\\) is done`),
+    )
+    await assert.rejects(run(`topic erase ${name} ada! --base64`), /keysBase64\[0\] is not base64/)
+    await assert.rejects(run('topic erase _synod.audit'), /read-only/)
+  })
+
   await t.test('deletes a topic, and escapes its name', async (t) => {
     const { name, run, direct } = await scene(t)
     await direct(`group create ${name} g`)

@@ -502,7 +502,7 @@ export interface paths {
         get: operations["getGroup"];
         /**
          * Create a consumer group
-         * @description The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+         * @description The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
          */
         put: operations["createGroup"];
         post?: never;
@@ -1000,6 +1000,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/erase": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Erase the records of some keys from all disks
+         * @description Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+         */
+        post: operations["eraseRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/operations": {
         parameters: {
             query?: never;
@@ -1029,7 +1049,7 @@ export interface paths {
         };
         /**
          * Show the progress of an operation
-         * @description The cluster keeps the last 1,000 finished operations. Needs `observe`.
+         * @description Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
          */
         get: operations["getOperation"];
         put?: never;
@@ -2571,7 +2591,7 @@ export interface components {
              * @description The kind of change.
              * @enum {string}
              */
-            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover" | "restore-replicas" | "rebalance";
+            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover" | "restore-replicas" | "rebalance" | "erase";
             /** @enum {string} */
             state: "running" | "done" | "failed" | "cancelled";
             /**
@@ -2595,12 +2615,17 @@ export interface components {
             store?: string;
             /**
              * Format: int64
+             * @description The number of keys that are erased.
+             */
+            keyCount?: number;
+            /**
+             * Format: int64
              * @description The number of completed steps.
              */
             stepsDone: number;
             /**
              * Format: int64
-             * @description The total number of steps: partitions, or the phases of a move.
+             * @description The total number of steps: partitions, brokers, or the phases of a move.
              */
             stepsTotal: number;
             /**
@@ -2615,7 +2640,7 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             endedAt?: string;
-            /** @description Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. */
+            /** @description Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. For a finished `erase`: what it could not reach. */
             problem?: string;
         };
         /** @description A broker has a new state. For `dead`, the time is that of its last message. */
@@ -3632,7 +3657,7 @@ export interface components {
             verdict: components["schemas"]["GroupVerdict"];
             /**
              * Format: int64
-             * @description Retained records that are neither acknowledged nor parked.
+             * @description Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
              */
             lag: number;
             /**
@@ -3754,11 +3779,12 @@ export interface components {
             paused: boolean;
             /** @description Changes if the group is deleted and created again. */
             id: string;
+            selection?: components["schemas"]["Selection"];
             config: components["schemas"]["GroupConfig"];
             verdict: components["schemas"]["GroupVerdict"];
             /**
              * Format: int64
-             * @description Retained records that are neither acknowledged nor parked.
+             * @description Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
              */
             lag: number;
             /**
@@ -3913,7 +3939,7 @@ export interface components {
             highWatermark?: number;
             /**
              * Format: int64
-             * @description Retained records that are neither acknowledged nor parked.
+             * @description Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
              */
             lag?: number;
             /**
@@ -3999,6 +4025,7 @@ export interface components {
             paused: boolean;
             /** @description Changes if the group is deleted and created again. */
             id: string;
+            selection?: components["schemas"]["Selection"];
             config: components["schemas"]["GroupConfig"];
             positions: components["schemas"]["GroupPosition"][];
         };
@@ -4018,6 +4045,7 @@ export interface components {
             mode?: components["schemas"]["GroupMode"];
             /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
             from?: string;
+            selection?: components["schemas"]["Selection"];
             config?: components["schemas"]["GroupConfigChange"];
         };
         /** @description Omitted settings keep their values, or get their defaults in a new group. */
@@ -4627,6 +4655,12 @@ export interface components {
         Replicas: {
             /** @description The brokers that should hold the partition, preferred leader first. */
             brokers: string[];
+        };
+        Erasure: {
+            /** @description The keys whose records are erased. */
+            keys?: string[];
+            /** @description More keys: any bytes, in base64. */
+            keysBase64?: string[];
         };
         OperationList: {
             /** @description Newest first. */
@@ -7784,6 +7818,43 @@ export interface operations {
                  *     }
                  */
                 "application/json": components["schemas"]["Replicas"];
+            };
+        };
+        responses: {
+            /** @description The operation has started. `Location` shows its progress. */
+            202: {
+                headers: {
+                    /** @description The URL of the operation. */
+                    Location: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Operation"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    eraseRecords: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "keys": [
+                 *         "customer-42"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Erasure"];
             };
         };
         responses: {

@@ -105,6 +105,7 @@ export const operationSchema = z
         'unsafe-recover',
         'restore-replicas',
         'rebalance',
+        'erase',
       ])
       .describe('The kind of change.'),
     state: z.enum(['running', 'done', 'failed', 'cancelled']),
@@ -118,8 +119,9 @@ export const operationSchema = z
       'The broker whose replicas are moved, whose store is replaced, or that ran a recovery.',
     ).optional(),
     store: z.string().optional().describe('The store that replaces the lost store, or that ran a recovery.'),
+    keyCount: count('The number of keys that are erased.').optional(),
     stepsDone: count('The number of completed steps.'),
-    stepsTotal: count('The total number of steps: partitions, or the phases of a move.'),
+    stepsTotal: count('The total number of steps: partitions, brokers, or the phases of a move.'),
     startedAt: time('When the operation was requested.'),
     endedAt: time('Omitted while the operation is running.').optional(),
     problem: z
@@ -127,7 +129,7 @@ export const operationSchema = z
       .optional()
       .describe(
         'Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data ' +
-          'that may be lost.',
+          'that may be lost. For a finished `erase`: what it could not reach.',
       ),
   })
   .openapi('Operation')
@@ -150,6 +152,7 @@ export function operationJson(operation: Operation): z.infer<typeof operationSch
 function subjectJson(subject: Operation['subject']): Partial<z.infer<typeof operationSchema>> {
   if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
     return { broker: String(subject.broker), store: subject.store }
+  if (subject.kind === 'erase') return { topic: subject.topic, keyCount: subject.keyCount }
   if (subject.kind !== 'move-replicas') return 'broker' in subject ? { broker: String(subject.broker) } : {}
   const { topic, partition, target } = subject
   return { topic, partition, replicas: target.map(String) }

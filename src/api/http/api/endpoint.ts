@@ -28,6 +28,8 @@ interface Definition {
   readonly isStream?: true
   /** Unknown query parameters are not an error, and the handler gets none. */
   readonly ignoresQuery?: true
+  /** The audit log does not copy the fields of the body. */
+  readonly hidesBody?: true
   readonly body?: BodyKind | undefined
 }
 

@@ -3,12 +3,22 @@ import { z } from '@hono/zod-openapi'
 import { SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
 import { authorOf } from '../../../services/access/principal.ts'
-import { recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
+import { authorize, permits } from '../../../services/access/requirements.ts'
+import { ERASED_KEYS_MAX, recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
+import { checkName, findTopic } from '../../service/topics.ts'
 import { operationJson, operationSchema } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { integerParameter, partitionParams } from '../api/parameters.ts'
-import { INVALID_BODY, json, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../api/responses.ts'
+import { integerParameter, partitionParams, topicParams } from '../api/parameters.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  PARTITION_MISSING,
+  TOPIC_MISSING,
+  UNREACHABLE,
+} from '../api/responses.ts'
 import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
+import { parseBase64 } from '../records/record-draft.ts'
 import { findTopicPartition } from './partitions.ts'
 
 const OPERATIONS = { min: 1, max: 2_000, default: 100 }
@@ -47,6 +57,16 @@ const replicasSchema = z
     ).describe('The brokers that should hold the partition, preferred leader first.'),
   })
   .openapi('Replicas')
+
+const keyList = (description: string) =>
+  bounded(z.array(z.string()).max(ERASED_KEYS_MAX)).optional().describe(description)
+
+const erasureSchema = z
+  .strictObject({
+    keys: keyList('The keys whose records are erased.'),
+    keysBase64: keyList('More keys: any bytes, in base64.'),
+  })
+  .openapi('Erasure')
 
 const topicName = z.string().openapi({ description: 'The topic, which may be internal.', example: 'orders' })
 const brokers = (description: string) => z.array(brokerIdSchema('A broker.')).describe(description)
@@ -136,6 +156,39 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
   }),
   endpoint({
     route: {
+      method: 'post',
+      path: '/v1/topics/{topic}/erase',
+      operationId: 'eraseRecords',
+      tags: ['topics'],
+      access: 'manage',
+      summary: 'Erase the records of some keys from all disks',
+      description:
+        'Erases the records of these keys that are stored by now, in every partition. All other records keep their ' +
+        'offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from ' +
+        'this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what ' +
+        'was trimmed or deleted, and the topic need not exist any more.',
+      request: {
+        params: topicParams,
+        body: { content: json(erasureSchema, { keys: ['customer-42'] }), required: true },
+      },
+      responses: { 202: started },
+      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'overloaded', 'upgrade-unfinished', ...UNREACHABLE],
+    },
+    hidesBody: true,
+    handle: async (c) => {
+      const { topic: name } = c.req.valid('param')
+      const keys = keysOf(c.req.valid('json'))
+      c.env.changes?.set('keyCount', keys.length)
+      checkName('topic', name)
+      if (keys.length > 0) await findTopic(c.env, name)
+      c.env.meter.payPartitions(c.env.ports.topics.known(name)?.partitions.length ?? 0)
+      const operation = await c.env.ports.operations.erase(name, keys, authorOf(c.env.principal))
+      c.env.changes?.set('operation', operation.id)
+      return c.json(operationJson(operation), 202, locationOf(operation))
+    },
+  }),
+  endpoint({
+    route: {
       method: 'get',
       path: '/v1/operations',
       operationId: 'listOperations',
@@ -163,16 +216,24 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/operations/{operation}',
       operationId: 'getOperation',
       tags: ['operations'],
-      access: 'observe',
+      access: 'anyone',
       summary: 'Show the progress of an operation',
-      description: 'The cluster keeps the last 1,000 finished operations.',
+      description:
+        'Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 ' +
+        'finished operations.',
       request: { params: operationParams },
       responses: { 200: jsonResponse('The operation.', operationSchema) },
-      problems: ['not-found', ...UNREACHABLE],
+      problems: ['not-found', 'unauthenticated', 'forbidden', ...UNREACHABLE],
     },
     handle: async (c) => {
       const { operation: id } = c.req.valid('param')
-      const operation = await c.env.ports.operations.find(id)
+      const { principal, ports } = c.env
+      // Only a caller who may start an erasure gets as far as the lookup without `observe`.
+      if (!principal.grants.some((grant) => grant.startsWith('manage'))) authorize(principal, 'observe')
+      const operation = await ports.operations.find(id)
+      const subject = operation?.subject
+      if (subject?.kind !== 'erase' || !permits(principal.grants, 'manage', subject))
+        authorize(principal, 'observe')
       if (operation !== undefined) return c.json(operationJson(operation), 200)
       throw new SynodError('not-found', `There is no operation '${id}'.`, {
         hint: 'List them with GET /v1/operations.',
@@ -268,6 +329,21 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
   }),
 ]
+
+/** The errors do not quote a key, because clients log them. */
+function keysOf({ keys = [], keysBase64 = [] }: z.infer<typeof erasureSchema>): (string | Buffer)[] {
+  const count = keys.length + keysBase64.length
+  if (count > ERASED_KEYS_MAX)
+    throw new SynodError('invalid-field', `An erasure takes up to ${ERASED_KEYS_MAX} keys, not ${count}.`, {
+      hint: 'Start several erasures.',
+    })
+  const decode = (text: string, index: number) =>
+    parseBase64(
+      text,
+      (_, hint) => new SynodError('invalid-field', `keysBase64[${index}] is not base64.`, { hint }),
+    )
+  return [...keys, ...keysBase64.map(decode)]
+}
 
 export function locationOf({ id }: Operation) {
   return { Location: `/v1/operations/${id}` }

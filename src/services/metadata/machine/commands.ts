@@ -7,6 +7,7 @@ import { invariant } from '../../../base/invariant.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster-commands.ts'
 import type { CommandDefinition } from './commands/definition.ts'
+import { ERASURE_COMMANDS } from './commands/erasure-commands.ts'
 import { ISSUER_COMMANDS } from './commands/issuer-commands.ts'
 import { KEY_COMMANDS } from './commands/key-commands.ts'
 import { MOVE_COMMANDS } from './commands/move-commands.ts'
@@ -27,6 +28,7 @@ export const COMMANDS = [
   ...OPERATION_COMMANDS,
   ...MOVE_COMMANDS,
   ...REPLACEMENT_COMMANDS,
+  ...ERASURE_COMMANDS,
   ...ACCESS_COMMANDS,
 ]
 

@@ -158,6 +158,10 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.operations.running()
   }
 
+  erasures(): ReturnType<Tables['operations']['erasures']> {
+    return this.#tables.operations.erasures()
+  }
+
   operationStartedBy(requestId: string): Operation | undefined {
     return this.#tables.operations.startedBy(requestId)
   }

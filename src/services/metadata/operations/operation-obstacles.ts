@@ -94,7 +94,8 @@ export function missingBroker({ eligible, isVoting }: LiveView): SynodError | un
 /** Describes the first partition that blocks a running operation, and what to do about it. */
 export function whyWaiting(operation: Operation, view: LiveView): string | undefined {
   const { state, subject } = operation
-  if (state !== 'running') return undefined
+  // The controller reports what an erasure waits for.
+  if (state !== 'running' || subject.kind === 'erase') return undefined
   const absent = subject.kind === 'rebalance' ? missingBroker(view) : undefined
   if (absent !== undefined) return `The operation is waiting. ${absent.message} ${absent.hint}`
   for (const { name, partitions } of topicsOf(operation, view.metadata)) {
@@ -134,6 +135,7 @@ function isConcerned(placement: PartitionPlacement, { id, subject }: Operation, 
       return member !== undefined && isOnOtherStore(placement, member, subject.store)
     }
     case 'unsafe-recover':
+    case 'erase':
       return false
     default:
       // A replica that is moving to the broker also keeps it from leaving.

@@ -161,6 +161,8 @@ export class OperationReconciler {
     const { subject, id } = operation
     // The broker that runs an unsafe recovery sends all its commands.
     if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover') return
+    // An erasure waits for slow and dead brokers, so it has its own loop.
+    if (subject.kind === 'erase') return this.#host.eraser?.wake()
     if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
     if (subject.kind === 'rebalance') {
       // Without a broker that is only restarting, the rebalance would end early.

@@ -9,7 +9,7 @@ import { liveViewOf, whyWaiting, type LiveView, type BrokerConditions } from './
 import { checkAdmission } from './operation-admission.ts'
 import { snapshotOf } from './operation-plan.ts'
 import { planRebalance } from './rebalance-plan.ts'
-import type { CommandRequest } from '../machine/commands.ts'
+import type { CommandOf, CommandRequest } from '../machine/commands.ts'
 import type { OperationSpec } from '../machine/commands/definition.ts'
 
 /** Reads operations from this broker's metadata, and starts or cancels them through the controller. */
@@ -90,6 +90,13 @@ export class Operations {
 
   cancel(id: string, by?: Author): Promise<Operation> {
     return this.#change({ kind: 'cancelOperation', operation: id, by })
+  }
+
+  /** For `requestErasure`, which prepares the request. */
+  startErasure(
+    erasure: Omit<CommandOf<'startErasure'>, 'kind' | 'requestId' | 'startedAtMs'>,
+  ): Promise<Operation> {
+    return this.#change({ kind: 'startErasure', requestId: this.#calls.newRequestId(), ...erasure })
   }
 
   #start(spec: OperationSpec, by: Author | undefined): Promise<Operation> {

@@ -34,6 +34,7 @@ export interface ReconcilerHost extends Pick<
   }
   readonly admin: Pick<GroupAdmin, 'reconfigure'>
   readonly inspector: Pick<Inspector, 'leaderState'>
+  readonly eraser?: { wake(): void }
 }
 
 /** Returns a handler for the error of a step. Every step is idempotent, so the next round simply retries it. */

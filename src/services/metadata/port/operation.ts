@@ -1,6 +1,9 @@
 import type { BrokerId, GroupId, StoreId, TopicId } from '../../../base/ids.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Author } from '../../access/principal.ts'
+import type { TextOrBytes } from '../../log/port/record.ts'
+
+export const ERASED_KEYS_MAX = 1_000
 
 /**
  * Long-running changes. Each call resolves when its operation has begun. Besides the listed errors, each can fail with
@@ -21,6 +24,11 @@ export interface OperationsPort {
   planRebalance(): Promise<readonly PlannedMove[]>
   /** The same, and 'reassignment-in-progress', 'upgrade-unfinished'. */
   rebalance(by: Author): Promise<Operation>
+  /**
+   * Erases from all disks the records of these keys, and what was trimmed or deleted. Without keys, the topic need not exist.
+   * 'topic-not-found', 'overloaded', 'upgrade-unfinished'.
+   */
+  erase(topic: string, keys: readonly TextOrBytes[], by: Author): Promise<Operation>
   /** Resolves only when it has ended. 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
   recover(request: RecoveryRequest): Promise<Recovery>
   /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
@@ -59,6 +67,8 @@ export type OperationSubject =
   | { readonly kind: 'restore-replicas' }
   /** Spreads replicas and preferred leaders evenly over the brokers. */
   | { readonly kind: 'rebalance' }
+  /** Removes the records of some keys, and those that were trimmed or deleted, from all disks. */
+  | { readonly kind: 'erase'; readonly topic: string; readonly keyCount: number }
 
 /** One change that a rebalance would make. The first broker of each list is the preferred leader. */
 export interface PlannedMove {
@@ -70,7 +80,7 @@ export interface PlannedMove {
 
 export type OperationState = 'running' | 'done' | 'failed' | 'cancelled'
 
-/** A long-running operation in the metadata. Its steps are partitions, or the phases of a move. */
+/** A long-running operation in the metadata. Its steps are partitions, brokers, or the phases of a move. */
 export interface Operation {
   readonly id: string
   readonly subject: OperationSubject
@@ -79,7 +89,7 @@ export interface Operation {
   readonly stepsTotal: number
   readonly startedAtMs: number
   readonly endedAtMs: number | undefined
-  /** Why it failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. */
+  /** Why it failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. For an erasure: what it could not reach. */
   readonly problem: string | undefined
 }
 

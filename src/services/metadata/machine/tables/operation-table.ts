@@ -1,5 +1,6 @@
-import type { BrokerId } from '../../../../base/ids.ts'
+import type { BrokerId, GroupId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
+import type { KeyHash } from '../../../log/port/key-hash.ts'
 import type { Operation, OperationState } from '../../port/operation.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
@@ -8,10 +9,19 @@ export const OPERATIONS_RUNNING_MAX = 1_000
 /** How many ended operations are kept. The oldest are dropped first. */
 export const OPERATIONS_KEPT_MAX = 1_000
 
+/** What a running erasure removes. It is no part of the operation, so that it reaches no client and is dropped at the end. */
+export interface ErasureScope {
+  readonly keyHashes: readonly KeyHash[]
+  /** For each partition, the offset below which the keys' records are erased. */
+  readonly partitions: readonly { readonly group: GroupId; readonly beforeOffset: number }[]
+  readonly principal: string
+}
+
 /** An operation with the id of the request that started it, to detect duplicates. */
 interface OperationEntry {
   readonly operation: Operation
   readonly startedBy: string
+  readonly erasure?: ErasureScope
 }
 
 export interface OperationEnd {
@@ -29,9 +39,9 @@ export class OperationTable extends JsonTable<string, OperationEntry> {
       tag: 4,
       keyOf: ({ operation }) => operation.id,
       keyBytes: (id) => numberBytes(Number(id.slice(2)), 4),
-      complete: ({ operation, startedBy }) => ({
+      complete: ({ operation, ...rest }) => ({
         operation: { ...operation, endedAtMs: operation.endedAtMs, problem: operation.problem },
-        startedBy,
+        ...rest,
       }),
     })
   }
@@ -58,6 +68,14 @@ export class OperationTable extends JsonTable<string, OperationEntry> {
     return this.running().find(({ subject }) => 'broker' in subject && subject.broker === broker)
   }
 
+  /** The running erasures, oldest first. */
+  erasures(): readonly (ErasureScope & { readonly operation: Operation })[] {
+    return this.running().flatMap((operation) => {
+      const { erasure } = this.get(operation.id)!
+      return erasure === undefined ? [] : { ...erasure, operation }
+    })
+  }
+
   /** `stepsDone` never falls. */
   progress(id: string, stepsDone: number): void {
     const entry = this.#running.has(id) ? this.get(id) : undefined
@@ -75,7 +93,7 @@ export class OperationTable extends JsonTable<string, OperationEntry> {
     const { operation } = entry
     const stepsDone = state === 'done' ? operation.stepsTotal : operation.stepsDone
     const after: Operation = { ...operation, state, stepsDone, endedAtMs: atMs, problem }
-    this.put({ ...entry, operation: after })
+    this.put({ operation: after, startedBy: entry.startedBy })
     this.#forgetOldest()
     return after
   }

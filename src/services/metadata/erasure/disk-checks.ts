@@ -1,0 +1,90 @@
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { Node } from '../../../replication/node.ts'
+import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
+import type { Metadata } from '../machine/metadata.ts'
+
+const TIMEOUT_MS = 2_000
+const RETRY_MS = 5_000
+
+/** No broker may keep the group's entries up to this slot. */
+export interface LogBound {
+  readonly group: GroupId
+  readonly throughSlot: number
+}
+
+export interface DiskCheck {
+  readonly operation: string
+  readonly bounds: readonly LogBound[]
+  /** A broker that has dropped the entries purges its store, once for each name. */
+  readonly purge: string | undefined
+}
+
+export type DiskState =
+  /** The broker has not caught up with the metadata, or its log of `group` still has the entries. */
+  | { readonly kind: 'behind'; readonly group?: GroupId }
+  | { readonly kind: 'dropped' }
+  | { readonly kind: 'failed'; readonly reason: string }
+  | { readonly kind: 'purged' }
+
+interface Purge {
+  readonly name: string
+  state: DiskState
+  /** When it is started, or started again after a failure. */
+  dueMs: number
+}
+
+/** Tells the controller whether this broker's disk still holds what an erasure removes, and purges the store for it. */
+export class DiskChecks {
+  /** Until the broker is ready, it has not deleted the replicas that it lost while it was down. */
+  isReady = false
+  readonly #node: Node<Metadata>
+  readonly #call: Call<DiskCheck, DiskState>
+  /** The newest purge of each erasure. */
+  readonly #purges = new Map<string, Purge>()
+
+  constructor(node: Node<Metadata>) {
+    this.#node = node
+    this.#call = node.router.calls.define({
+      name: 'erasure',
+      request: jsonCodec(),
+      reply: jsonCodec(),
+      effect: () => 'idempotent',
+      run: (check) => this.#check(check),
+    })
+  }
+
+  /** The states of those brokers that respond in time. */
+  of(brokers: readonly BrokerId[], check: DiskCheck): Promise<Map<BrokerId, DiskState>> {
+    return this.#node.router.calls.askAll(brokers, this.#call, check, { timeoutMs: TIMEOUT_MS })
+  }
+
+  #check({ operation, bounds, purge: name }: DiskCheck): DiskState {
+    const { metadata, store, clock } = this.#node
+    const isRunning = (id: string) => metadata.operation(id)?.state === 'running'
+    // A broker that knows the operation has also applied every earlier deletion and move.
+    if (!this.isReady || !isRunning(operation)) return { kind: 'behind' }
+    const held = bounds.find(({ group, throughSlot }) => (store.firstSlot(group) ?? Infinity) <= throughSlot)
+    if (held !== undefined) return { kind: 'behind', group: held.group }
+    if (name === undefined) return { kind: 'dropped' }
+    let purge = this.#purges.get(operation)
+    if (purge?.name !== name) {
+      for (const id of this.#purges.keys()) if (!isRunning(id)) this.#purges.delete(id)
+      purge = { name, state: { kind: 'dropped' }, dueMs: 0 }
+      this.#purges.set(operation, purge)
+    }
+    if (clock.nowMs() >= purge.dueMs) void this.#run(purge)
+    return purge.state
+  }
+
+  async #run(purge: Purge): Promise<void> {
+    const { store, clock } = this.#node
+    purge.dueMs = Infinity
+    try {
+      await store.purge()
+      purge.state = { kind: 'purged' }
+    } catch (error) {
+      purge.state = { kind: 'failed', reason: error instanceof Error ? error.message : String(error) }
+      purge.dueMs = clock.nowMs() + RETRY_MS
+    }
+  }
+}

@@ -1,0 +1,163 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { PartitionLog } from '../../log/partition-log.ts'
+import type { ErasureScope } from '../machine/tables/operation-table.ts'
+import { hasMajority } from '../operations/operation-steps.ts'
+import type { ReconcilerHost } from '../operations/reconciler-host.ts'
+import type { Operation } from '../port/operation.ts'
+import type { DiskChecks, DiskState, LogBound } from './disk-checks.ts'
+
+/** Each of these partitions is rewritten, so an erasure works on only a few at a time. */
+const PARTITIONS_AT_ONCE = 8
+/** An obstacle is reported after this long, because most pass by themselves. */
+const PATIENCE_MS = 2_000
+const WHOLE_LOG = Number.MAX_SAFE_INTEGER
+
+export interface ErasureHost extends ReconcilerHost {
+  readonly log: Pick<PartitionLog, 'erase'>
+  readonly disks: Pick<DiskChecks, 'of'>
+}
+
+/** `partitions` is how many more the controller may poll in this round, for all erasures together. */
+export interface PollBudget {
+  partitions: number
+}
+
+interface Progress {
+  readonly stepsDone: number
+  readonly obstacle: string | undefined
+  readonly isDone?: boolean
+}
+
+/**
+ * One erasure on the controller (../DESIGN.md#erasures). It keeps its progress in memory, and every step is idempotent, so a
+ * new controller starts over.
+ */
+export class ErasureRun {
+  readonly #host: ErasureHost
+  readonly #id: string
+  readonly #erasure: ErasureScope
+  /** The slot of each finished round. It counts only in that configuration, because an unsafe recovery may undo the round. */
+  readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
+  /** The purge that the brokers are asked for, and the brokers that had dropped the entries before it. */
+  #purge: { readonly name: string; readonly brokers: string } | undefined
+  #obstacle: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
+  #dueMs = 0
+
+  constructor(host: ErasureHost, id: string, erasure: ErasureScope) {
+    this.#host = host
+    this.#id = id
+    this.#erasure = erasure
+  }
+
+  async advance(operation: Operation, budget: PollBudget): Promise<void> {
+    const { clock, metadataGroup } = this.#host
+    if (clock.nowMs() < this.#dueMs) return
+    const {
+      stepsDone: done,
+      obstacle,
+      isDone,
+    } = (await this.#runRounds(budget)) ?? (await this.#checkDisks())
+    if (isDone === true) return this.#end()
+    const nowMs = clock.nowMs()
+    if (obstacle !== this.#obstacle.text) this.#obstacle = { text: obstacle, sinceMs: nowMs }
+    const isLasting = obstacle !== undefined && nowMs - this.#obstacle.sinceMs >= PATIENCE_MS
+    // A broker may be down for days, while more and more erasures wait for it.
+    if (isLasting && done <= operation.stepsDone) this.#dueMs = nowMs + PATIENCE_MS / 2
+    const problem = isLasting ? `The operation is waiting. ${obstacle}`.slice(0, 1_000) : undefined
+    const stepsDone = Math.min(done, operation.stepsTotal - 1)
+    if (stepsDone !== operation.stepsDone || problem !== operation.problem)
+      await metadataGroup.submit({ kind: 'reportErasure', operation: this.#id, stepsDone, problem })
+  }
+
+  /** Has the leaders rewrite their partitions without the keys and the trimmed records. Undefined when all have. */
+  async #runRounds(budget: PollBudget): Promise<Progress | undefined> {
+    const { metadata, peers, log } = this.#host
+    const { keyHashes, partitions } = this.#erasure
+    const open = partitions.flatMap(({ group, beforeOffset }) => {
+      const found = metadata.partition(group)
+      const isOpen = found && this.#rounds.get(group)?.configuration !== found.placement.configuration
+      return isOpen ? { ...found, beforeOffset } : []
+    })
+    if (open.length === 0) return undefined
+    const able = open.filter(({ placement }) => hasMajority(placement, metadata, peers.isVoting))
+    const polled = able.slice(0, Math.min(PARTITIONS_AT_ONCE, budget.partitions))
+    budget.partitions -= polled.length
+    const polls = polled.map(
+      async ({ topic, placement: { partition, group, configuration, replicas }, beforeOffset }) => {
+        try {
+          const slot = await log.erase(topic, partition, { id: this.#id, keyHashes, beforeOffset })
+          if (slot !== undefined) this.#rounds.set(group, { slot, configuration })
+          const full = slot === undefined ? replicas.find(peers.isFull) : undefined
+          return (
+            full && `The disk of broker ${full} is nearly full, and a rewrite needs room. Free some space.`
+          )
+        } catch (error) {
+          if (!(error instanceof SynodError)) throw error
+          return `Partition ${partition} of '${topic.name}' cannot be rewritten. ${error.message} ${error.hint ?? ''}`.trim()
+        }
+      },
+    )
+    const failure = (await Promise.all(polls)).find((text) => text !== undefined)
+    const stuck = open.find((each) => !able.includes(each))
+    const noMajority =
+      stuck &&
+      `Partition ${stuck.placement.partition} of '${stuck.topic.name}' has no majority. Start its brokers (${stuck.placement.replicas.join(', ')}).`
+    return { stepsDone: partitions.length - open.length, obstacle: noMajority ?? failure }
+  }
+
+  /**
+   * Asks every member, because any of them may once have had a replica. A broker that still has the entries could pass them
+   * to a new replica, so only a purge counts that began after all had dropped them. While a broker is down, the others purge anyway.
+   */
+  async #checkDisks(): Promise<Progress> {
+    const { metadata, disks, newId } = this.#host
+    const members = metadata.brokers().map(({ id }) => id)
+    const asked = this.#purge
+    const check = { operation: this.#id, bounds: this.#bounds(), purge: asked?.name }
+    const states = await disks.of(members, check)
+    const purgedCount = members.filter((id) => states.get(id)?.kind === 'purged').length
+    const brokers = members.filter((id) => (states.get(id)?.kind ?? 'behind') !== 'behind').join()
+    if (asked?.brokers !== brokers) this.#purge = { name: newId(), brokers }
+    return {
+      stepsDone: this.#erasure.partitions.length + purgedCount,
+      obstacle: members.map((id) => this.#obstacleAt(id, states.get(id))).find((text) => text !== undefined),
+      isDone: asked === this.#purge && purgedCount === members.length,
+    }
+  }
+
+  #bounds(): LogBound[] {
+    return this.#erasure.partitions.map(({ group }) => {
+      const isDeleted = this.#host.metadata.partition(group) === undefined
+      return { group, throughSlot: isDeleted ? WHOLE_LOG : this.#rounds.get(group)!.slot }
+    })
+  }
+
+  #obstacleAt(broker: BrokerId, state: DiskState | undefined): string | undefined {
+    if (state === undefined)
+      return `Broker ${broker} does not respond, and its disk may hold the records. Start it. If it is permanently lost: synod broker remove ${broker} --force`
+    if (state.kind === 'failed') return `Broker ${broker} cannot clear its data folder. ${state.reason}`
+    if (state.kind !== 'behind') return undefined
+    const found = state.group === undefined ? undefined : this.#host.metadata.partition(state.group)
+    return found === undefined
+      ? `Broker ${broker} is still catching up.`
+      : `Broker ${broker} has not yet dropped the old records of partition ${found.placement.partition}.`
+  }
+
+  async #end(): Promise<void> {
+    const { metadata, metadataGroup, wallMs, logger } = this.#host
+    const removed = metadata.removedBrokers().map(({ id }) => id)
+    const problem =
+      removed.length === 0
+        ? undefined
+        : `It could not reach the data folders of removed brokers (${removed.slice(0, 100).join(', ')}). Delete them if they still exist.`
+    await metadataGroup.submit({
+      kind: 'endOperation',
+      operation: this.#id,
+      state: 'done',
+      problem,
+      atMs: wallMs(),
+    })
+    logger.info({ operation: this.#id, kind: 'erase' }, 'Finished an operation.')
+  }
+}
