@@ -61,6 +61,7 @@ const PROGRAMS = {
       'bench/keys',
       'the key index: heap, a latest value, the history of a key, and W3 with random keys',
     ],
+    'key-readers': ['bench/key-readers', '10,000 live readers with a key each, against W1 without readers'],
     'kill-all': ['bench/kill-all', 'kill -9 of all brokers under load'],
     overload: ['bench/overload', 'throughput and memory when a broker is offered more than it can store'],
     profile: ['bench/profile', 'where the leader spends its CPU time'],

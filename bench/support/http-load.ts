@@ -2,6 +2,8 @@ import { connect, type Socket } from 'node:net'
 
 export interface HttpLoad {
   readonly url: string
+  /** If given, the requests go to these URLs of the same server in turn. */
+  readonly urls?: readonly string[]
   readonly body: Uint8Array
   readonly contentType: string
   /** Concurrent requests, one per connection. */
@@ -25,7 +27,9 @@ export interface HttpLoadResult {
  */
 export async function httpLoad(load: HttpLoad): Promise<HttpLoadResult> {
   const { hostname, port } = new URL(load.url)
-  const request = requestBytes(load)
+  const requests = (load.urls ?? [load.url]).map((url) => requestBytes({ ...load, url }))
+  let sentCount = 0
+  const request = () => requests[sentCount++ % requests.length]!
   const latencies: number[] = []
   let [failedCount, longestSilenceMs] = [0, 0]
   const startMs = performance.now()
@@ -72,7 +76,7 @@ export function quantile(sorted: readonly number[], q: number): number {
 function oneConnection(
   port: number,
   host: string,
-  request: Buffer,
+  request: () => Buffer,
   endMs: number,
   count: (status: number, latencyMs: number) => void,
 ): Promise<void> {
@@ -83,7 +87,7 @@ function oneConnection(
     const send = () => {
       if (performance.now() >= endMs) return socket.end(resolve)
       sentMs = performance.now()
-      return socket.write(request)
+      return socket.write(request())
     }
     socket.on('connect', send)
     socket.on('error', reject)

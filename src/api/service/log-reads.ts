@@ -1,6 +1,6 @@
 import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep, type Timers } from '../../base/time/clock.ts'
-import type { Selection } from '../../services/log/port/selection.ts'
+import { matcherOf, type Selection } from '../../services/log/port/selection.ts'
 
 // What every reader of the log needs, also an ingest that looks for its earlier lines.
 
@@ -12,13 +12,12 @@ export const ONE_BATCH = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefi
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
-/** The places in the pool of readers. A place also covers the memory for a few keys in one partition, or for a short selection. */
+/** The places in the pool of readers. One place is the memory of a waiting read, of 8 watched keys, or of one term of a filter. */
 export function readerPlaces(partitionCount: number, selection: Selection | undefined): number {
   if (selection === undefined) return partitionCount
   const keyCount = (selection.keys?.length ?? 0) + (selection.keysBase64?.length ?? 0)
-  return (
-    partitionCount * (1 + Math.floor(keyCount / 8)) + Math.floor(JSON.stringify(selection).length / 1_024)
-  )
+  const forSelection = Math.ceil(JSON.stringify(selection).length / 1_024) + matcherOf(selection).termCount
+  return partitionCount * (1 + Math.floor(keyCount / 8)) + forSelection
 }
 
 /** Exponential backoff. `failures` counts consecutive failures, from 1. */

@@ -287,3 +287,32 @@ for (const [wayName, way] of Object.entries(READ_WAYS))
           await each.run((wanted) => way(scene, wanted), scene)
         })
   })
+
+test('every way reads across the gaps that compaction leaves', async (t) => {
+  const config = { cleanup: 'compact', compactAfterMs: 0, compactWithinMs: 1_000 } as const
+  const scene = await (await openScenes(t))(t, 'read', { config })
+  const { log, ports, topic, url, headers } = scene
+  await log.put(
+    topic,
+    0,
+    ['a', 'b', 'a', 'c', 'c', 'a', 'd'].map((key) => ({ key, value: 'x' })),
+  )
+  const { record, ...ways } = READ_WAYS
+  await eventually(
+    async () => assert.equal((await record(scene, { from: '0' })).problem?.code, 'record-removed'),
+    { timeoutMs: 30_000 },
+  )
+  for (const [name, way] of Object.entries(ways)) {
+    const offsets = async (wanted: Wanted) => pluck((await way(scene, wanted)).records, 'offset')
+    assert.deepEqual(await offsets({ from: 'earliest', count: 4 }), [1, 4, 5, 6], name)
+    assert.deepEqual(await offsets({ from: '2', count: 3 }), [4, 5, 6], name)
+    assert.deepEqual(await offsets({ from: '-2', count: 2, selection: { keys: ['a', 'b'] } }), [1, 5], name)
+  }
+  assert.deepEqual(pluck((await record(scene, { from: '4', count: 3 })).records, 'offset'), [4, 5, 6])
+
+  const page = () => fetch(`${url}/v1/topics/${topic.name}/partitions/0/records?from=0&until=3`, { headers })
+  assert.equal((await page()).headers.get('etag'), null)
+  await ports.topics.change(topic.name, { cleanup: 'delete' })
+  // The same range had three records before.
+  assert.match((await page()).headers.get('etag')!, /-0-3-1"$/)
+})

@@ -38,6 +38,14 @@ test('the snippets of docs/groups.md and docs/keys.md work as written', { skip: 
   await reader.stop()
 })
 
+test('the snippets of docs/selecting.md work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/selecting.md', 'utf8'))
+  assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  await reader.stop()
+})
+
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
   const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)

@@ -270,7 +270,8 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       const sent = valueHeaders(partition, record)
       if (mayRunAsCode(exchange.incoming, record.contentType))
         sent['Content-Type'] = 'text/plain; charset=utf-8'
-      if (batch.slot !== undefined)
+      // Compaction copies a record out of the slot that first held it, and the copy has no ballot.
+      if (batch.ballot !== undefined)
         Object.assign(sent, { 'Record-Slot': String(batch.slot), 'Record-Ballot': batch.ballot })
       const range = { partition, fromOffset: offset, nextOffset: offset + 1, count: 1 }
       const status = record.form === 'tombstone' ? 204 : 200

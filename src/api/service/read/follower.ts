@@ -201,11 +201,12 @@ export class TopicFollower {
 
   /**
    * All partitions at their tail wait concurrently. Partitions that are behind share a few read slots and do not wait,
-   * so an idle one cannot block the others. A single partition always waits.
+   * so an idle one cannot block the others. A single partition waits too, unless its reader has a selection: that one
+   * should learn how far its scan has come before it waits for a match.
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
-    const isAlone = this.#cursorCount === 1
+    const isAlone = this.#cursorCount === 1 && this.#options.selection === undefined
     while (this.#behind.length > 0 && this.#catchUpReads < CATCH_UP_READS_MAX) {
       const cursor = this.#behind.shift()
       if (cursor === undefined) break

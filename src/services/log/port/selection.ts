@@ -140,6 +140,10 @@ class Matcher {
     this.hasFilter = parsed.terms.length > 0
   }
 
+  get termCount(): number {
+    return this.#terms.length
+  }
+
   matches(record: StoredRecord): boolean {
     const { key } = record
     return this.matchesKey(key === undefined ? undefined : Buffer.from(key)) && this.passesFilter(record)
