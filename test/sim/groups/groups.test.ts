@@ -51,6 +51,13 @@ test(
         'dead letter',
         'duplicate output',
       ],
+      [
+        'selection: prefix',
+        'selection: filter',
+        'gap passed',
+        'open record vanished',
+        'leased record vanished',
+      ],
       ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
     ]
     const missing = () => expected.flat().filter((name) => !occurred.has(name))

@@ -3,13 +3,14 @@ import { test } from 'node:test'
 import { GROUP_RULES } from '../harness/judge.ts'
 import { NO_MUTANT } from '../harness/mutant.ts'
 import { seedsFrom, SKIPPED_WITH_FEW_SEEDS } from '../harness/seed-tests.ts'
+import { GAP_MUTANTS } from './mutants/gap-mutants.ts'
 import { HOST_MUTANTS } from './mutants/host-mutants.ts'
 import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
 import { runGroups } from './run-groups.ts'
 
 /** Most mutants need one or two seeds, but any change to the code changes which. */
 const SEEDS_MAX = 200
-const MUTANTS = [...HOST_MUTANTS, ...MACHINE_MUTANTS]
+const MUTANTS = [...HOST_MUTANTS, ...MACHINE_MUTANTS, ...GAP_MUTANTS]
 
 test('each guarantee has a mutant', () => {
   assert.deepEqual(

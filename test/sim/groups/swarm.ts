@@ -22,6 +22,9 @@ export interface GroupsSwarm
   /** One group for each. */
   readonly styles: readonly Style[]
   readonly consumedTopic: string
+  /** With either of these two, the groups consume a `SparseTopic` instead. */
+  readonly isCompacted: boolean
+  readonly selection: 'prefix' | 'filter' | undefined
   readonly clientsPerGroup: number
   readonly hasDeadLetters: boolean
   readonly hasOutputs: boolean
@@ -38,6 +41,10 @@ export interface GroupsSwarm
   readonly coordinatorPauseEveryMs: number
   readonly coordinatorCutEveryMs: number
   readonly clusterPauseEveryMs: number
+}
+
+export function hasGaps({ isCompacted, selection }: GroupsSwarm): boolean {
+  return isCompacted || selection !== undefined
 }
 
 /** The fault phase must span several leases. It is this many times as long, and its events are as much rarer. */
@@ -86,5 +93,7 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
     timeoutMs: random.pick([null, null, 1.5 * LEASE_MS]),
     concurrencyMax: random.pick([null, null, 4]),
     ratePerSecond: random.pick([null, null, 100]),
+    isCompacted: random.chance(0.25),
+    selection: random.chance(0.2) ? random.pick(['prefix', 'filter'] as const) : undefined,
   }
 }

@@ -7,6 +7,7 @@ import type { Topic } from '../../../src/base/topic.ts'
 import type { GroupOperation } from '../../support/history/groups/operation.ts'
 import type { Stage } from './clients/caller.ts'
 import { LeaseOracle } from './oracles/lease-oracle.ts'
+import type { SparseTopic } from './sparse-topic.ts'
 import { LEASE_MS, type Style } from './swarm.ts'
 
 /** Receives both the outputs of workers and the dead letters. */
@@ -20,6 +21,8 @@ export class TestedGroup {
   readonly config: GroupConfig
   /** Replaced when partitions are added. */
   topic: Topic
+  /** Set if that is the topic. */
+  readonly sparse: SparseTopic | undefined
   readonly history: GroupOperation[] = []
   readonly leases: LeaseOracle
   /** The highest revision in any response. */
@@ -33,12 +36,13 @@ export class TestedGroup {
   readonly outputs = new Map<string, RecordId>()
   readonly #stage: Stage
 
-  constructor(name: string, style: Style, topic: Topic, stage: Stage) {
+  constructor(name: string, style: Style, topic: Topic, sparse: SparseTopic | undefined, stage: Stage) {
     const { attemptsMax, retryMs, openMax, timeoutMs, concurrencyMax, ratePerSecond, hasDeadLetters } =
       stage.context.swarm
     this.name = name
     this.style = style
     this.topic = topic
+    this.sparse = sparse
     this.#stage = stage
     this.leases = new LeaseOracle(name, stage.context)
     this.mode = style === 'queue' || style === 'keyed' ? 'queue' : 'ordered'
@@ -59,6 +63,10 @@ export class TestedGroup {
 
   refAt(ports: Ports): GroupRef {
     return { topic: this.#stage.clients.asKnownTo(ports, this.topic), name: this.name }
+  }
+
+  knownEnd(partition: number): number {
+    return this.sparse?.knownEnd(partition) ?? this.#stage.clients.histories.knownEnd(this.topic, partition)
   }
 
   /** Without `attemptsMax`, the records work after the fault phase, because the group could never finish otherwise. */

@@ -24,7 +24,8 @@ import {
   whyNotClean,
 } from './oracles/final-checks.ts'
 import { ShardObserver } from './oracles/shard-observer.ts'
-import { LEASE_MS, type Style } from './swarm.ts'
+import { SELECTIONS, SparseTopic } from './sparse-topic.ts'
+import { hasGaps, LEASE_MS, type Style } from './swarm.ts'
 import { OUTPUT_TOPIC, TestedGroup } from './tested-group.ts'
 
 /** The time limit for creating the groups on a lossy network, and for working off their backlog after the faults. */
@@ -50,6 +51,7 @@ export class GroupsWorkload implements Workload {
   readonly #groups = new Map<string, TestedGroup>()
   readonly #teams: Team[] = []
   readonly #over = new AbortController()
+  #sparse: SparseTopic | undefined
   #outputTopic: Topic | undefined
   #isFinishing = false
 
@@ -80,8 +82,10 @@ export class GroupsWorkload implements Workload {
   async finish(): Promise<void> {
     const runner = this.#runner
     const { running } = this.#stage
-    this.#isFinishing = true
+    this.#isFinishing = !hasGaps(this.#stage.context.swarm)
     await runner.until(PROGRESS_MAX_MS, () => this.#whyNotCreated())
+    if (this.#sparse !== undefined) await runner.finish(this.#sparse.produced)
+    this.#isFinishing = true
     await runner.until(2 * PROGRESS_MAX_MS, () => this.#whyNotBalanced(), 'G10')
     await runner.until(CATCH_UP_MAX_MS, () => this.#whyBehind())
     await this.#checkMembersStay()
@@ -98,7 +102,11 @@ export class GroupsWorkload implements Workload {
   async #setUp(): Promise<void> {
     const caller = this.#caller
     const { swarm } = this.#stage.context
-    const topic = await caller.insist('find the topic', ({ topics }) => topics.find(swarm.consumedTopic))
+    if (hasGaps(swarm))
+      this.#sparse = await SparseTopic.create(new Caller('sparse', this.#stage, this.#random))
+    const topic =
+      this.#sparse?.topic ??
+      (await caller.insist('find the topic', ({ topics }) => topics.find(swarm.consumedTopic)))
     if (swarm.hasOutputs || swarm.hasDeadLetters) {
       const spec = { partitions: 1, replicationFactor: undefined, config: {} }
       this.#outputTopic = (
@@ -117,12 +125,15 @@ export class GroupsWorkload implements Workload {
 
   async #startTeam(name: string, style: Style, topic: Topic): Promise<void> {
     const stage = this.#stage
-    const group = new TestedGroup(name, style, topic, stage)
+    const group = new TestedGroup(name, style, topic, this.#sparse, stage)
     const { mode, config } = group
+    const kind = stage.context.swarm.selection
+    const selection = kind && SELECTIONS[kind]
+    if (kind !== undefined) stage.injected.add(`selection: ${kind}`)
     this.#groups.set(name, group)
     const created = await this.#caller.insist(
       `create ${name}`,
-      (ports) => ports.groups.create(group.refAt(ports), { mode, config, starts: [] }),
+      (ports) => ports.groups.create(group.refAt(ports), { mode, selection, config, starts: [] }),
       { expected: changesMembers(stage.context.swarm) ? ['not-enough-brokers'] : [] },
     )
     group.revision = created.group.revision
@@ -193,13 +204,14 @@ export class GroupsWorkload implements Workload {
     const stage = this.#stage
     const stored = await this.#takeOutputs()
     const logStarts = await this.#caller.insist('find the log starts', async ({ topics, log }) => {
-      const topic = (await topics.find(stage.context.swarm.consumedTopic, { linearizable: true }))!
+      const topic = (await topics.find(this.#teams[0]!.group.topic.name, { linearizable: true }))!
       return Promise.all(
         topic.partitions.map(({ partition }) =>
           log.resolve(topic, partition, { kind: 'earliest' }, LINEARIZABLE),
         ),
       )
     })
+    const gaps = (await this.#sparse?.takeGaps()) ?? []
     for (const { group, status } of this.#teams) {
       const { partitions, lost } = status!
       if (lost > 0) stage.injected.add('records lost')
@@ -207,12 +219,13 @@ export class GroupsWorkload implements Workload {
         type: 'end',
         ends: partitions.map(({ nextOffset }) => nextOffset),
         logStarts,
+        gaps,
         lost,
       })
       const { records, doneTwice } = checkHistory(stage, group)
       this.statistics['records processed'] += records
       this.statistics['done twice'] += doneTwice
-      checkOutputs(stage, group, stored, logStarts)
+      checkOutputs(stage, group, stored, { logStarts, gaps })
       checkDeadLetters(stage, group, stored)
     }
   }

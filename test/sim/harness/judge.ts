@@ -57,6 +57,7 @@ export const GROUP_RULES = [
   'G10',
   'G11',
   'G12',
+  'G13',
 ] as const
 
 export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule | (typeof GROUP_RULES)[number]

@@ -50,7 +50,8 @@ export class GroupAdministrator {
     )
     group.revision = Math.max(group.revision, status.revision)
     for (const { partition, nextOffset, highWatermark = 0 } of status.partitions) {
-      caller.stage.clients.histories.reported(group.topic, partition, highWatermark)
+      if (group.sparse === undefined)
+        caller.stage.clients.histories.reported(group.topic, partition, highWatermark)
       if (group.mode === 'ordered')
         group.history.push({ type: 'position', partition, nextOffset, startMs, endMs: caller.nowMs })
     }
@@ -90,10 +91,10 @@ export class GroupAdministrator {
   }
 
   #seek(): Promise<boolean> {
-    const { random, stage } = this.#caller
+    const { random } = this.#caller
     const { topic } = this.#group
     const partition = random.integer(topic.partitions.length)
-    const nextOffset = random.integer(stage.clients.histories.knownEnd(topic, partition) + 1)
+    const nextOffset = random.integer(this.#group.knownEnd(partition) + 1)
     return this.#alter({ seek: [{ partition, nextOffset }] })
   }
 

@@ -44,6 +44,12 @@ export class HeldDelivery {
       group.history.push(work)
       return { partition, offset, source, fence, work }
     })
+    for (const { partition, record } of fetched.records)
+      caller.stage.context.judge.demand(
+        group.sparse?.isSelected(record) ?? true,
+        'G13',
+        () => `${client} got ${partition}@${record.offset}, which ${group.name} does not select`,
+      )
     this.#leased(this.open, fetched.leaseMs)
     const { partition, offset: nextOffset } = this.open[0]!
     if (group.mode === 'ordered')

@@ -15,7 +15,7 @@ interface Session {
 
 /**
  * A member of an ordered group. It plays both the client and the gateway's socket. It does not read the records, because
- * the plain consumers test reading; it works on the offsets that producers were given.
+ * the plain consumers test reading; it works on the offsets that producers were given. Only in a sparse topic does it look for the gaps.
  */
 export class Member {
   connection: MemberConnection | undefined
@@ -117,11 +117,8 @@ export class Member {
     const logStart = stage.clients.trims.shownFrom(topic, partition)
     owned.position = Math.max(first, logStart)
     const count = connection.isPaused ? 0 : 1 + random.integer(8)
-    const works = await this.#process(
-      connection,
-      owned,
-      Math.min(owned.position + count, stage.clients.histories.knownEnd(topic, partition)),
-    )
+    const end = Math.min(owned.position + count, this.#group.knownEnd(partition))
+    const works = await this.#process(connection, owned, end)
     const last = works.at(-1)
     const claim = { partition, fence }
     const positions =
@@ -141,15 +138,18 @@ export class Member {
   }
 
   /** Advances the position up to `end`, or to the first record that fails. */
-  async #process(
-    { name: client, openedMs: askedMs }: MemberConnection,
-    owned: Owned,
-    end: number,
-  ): Promise<Work[]> {
+  async #process(connection: MemberConnection, owned: Owned, end: number): Promise<Work[]> {
     const caller = this.#caller
+    const { name: client, openedMs: askedMs } = connection
     const { partition, fence, source } = owned
     const works: Work[] = []
+    const { sparse } = this.#group
+    const read = owned.position < end ? await sparse?.read(caller, partition, owned.position) : undefined
+    // The member may have lost the partition during the read.
+    if (sparse !== undefined)
+      end = connection.owned.get(partition) === owned ? Math.min(end, read?.nextOffset ?? 0) : 0
     for (; owned.position < end; owned.position++) {
+      if (read?.offsets.includes(owned.position) === false) continue
       const input = { partition, offset: owned.position, source, fence }
       const delayMs = caller.suffers('fail') ? caller.random.integer(3_000) : undefined
       const result = delayMs !== undefined || this.#group.isPoison(input) ? 'failed' : 'done'

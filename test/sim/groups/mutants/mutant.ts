@@ -31,6 +31,8 @@ export const CALM: Partial<GroupsSwarm> = {
   hasDeadLetters: false,
   hasOutputs: false,
   hasChurn: false,
+  isCompacted: false,
+  selection: undefined,
   adminActions: ['describe'],
   adminEveryMs: 1_000,
   clientsPerGroup: 3,

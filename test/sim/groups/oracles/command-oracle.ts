@@ -26,6 +26,16 @@ function snapshot({ revision, paused, partitions, members, deliveries }: Consume
 type Snapshot = ReturnType<typeof snapshot>
 type PartitionSnapshot = Snapshot['partitions'][number]
 
+const openCount = ({ partitions }: Snapshot) => partitions.reduce((sum, { records }) => sum + records.size, 0)
+
+/** A gap is a fact, whichever delivery reports it. The history shows whether it was one. */
+function isInGap(command: ShardCommand, index: number, offset: number): boolean {
+  const gaps = command.kind === 'settle' ? (command.gaps ?? []) : []
+  return gaps.some(
+    ([partition, first, count]) => partition === index && offset >= first && offset < first + count,
+  )
+}
+
 /** Compares a group before and after each command. It checks the rules that clients cannot observe reliably. */
 export class CommandOracle {
   readonly #tested: TestedGroup
@@ -45,6 +55,10 @@ export class CommandOracle {
     const before = this.#state
     const after = (this.#state = snapshot(group))
     this.#command = command
+    if (command.kind === 'skip')
+      this.#stage.injected.add(openCount(after) < openCount(before) ? 'open record vanished' : 'gap passed')
+    if (command.kind === 'settle' && command.gaps !== undefined)
+      this.#stage.injected.add('leased record vanished')
     this.#checkBounds(after)
     this.#checkDeliveries(before, after)
     this.#checkMembers(before, after)
@@ -133,6 +147,7 @@ export class CommandOracle {
         continue
       if (offset >= current.next || offset < current.start) continue
       if (command.kind === 'settle' && command.delivery === delivery) continue
+      if (isInGap(command, old.index, offset)) continue
       if (state === 'parked' || current.next <= old.next)
         this.#demand(current.records.has(offset), 'G2', `dropped the ${state} record ${old.index}@${offset}`)
     }
@@ -150,9 +165,13 @@ export class CommandOracle {
           )
     if (this.#tested.mode === 'queue') {
       for (const [offset, record] of old.records)
-        if (!fences.includes(record.delivery) && !isDeepStrictEqual(record, current.records.get(offset)))
+        if (
+          !fences.includes(record.delivery) &&
+          !isInGap(command, old.index, offset) &&
+          !isDeepStrictEqual(record, current.records.get(offset))
+        )
           this.#demand(false, 'G12', `changed ${old.index}@${offset} of delivery ${record.delivery}`)
-    } else if (!fences.includes(old.fence)) {
+    } else if (!fences.includes(old.fence) && !isInGap(command, old.index, old.next)) {
       const isUnchanged = current.next <= Math.max(old.next, old.start) && current.attempts <= old.attempts
       this.#demand(isUnchanged, 'G12', `changed partition ${old.index}, whose fence was ${old.fence}`)
     }

@@ -65,17 +65,19 @@ export function checkHistory({ context }: Stage, { name, mode, config, history }
   return work
 }
 
-/** Each acknowledged output is stored once. The output of a trimmed input may have been overtaken by a later one. */
+/** Each acknowledged output is stored once. The output of a trimmed or vanished input may have been overtaken by a later one. */
 export function checkOutputs(
   { context }: Stage,
   group: TestedGroup,
   stored: readonly StoredRecord[],
-  logStarts: readonly number[],
+  { logStarts, gaps }: { logStarts: readonly number[]; gaps: readonly (readonly number[])[] },
 ): void {
   const values = stored.map(({ value }) => Buffer.from(value).toString())
   for (const [value, { partition, offset }] of group.outputs) {
     const count = values.filter((other) => other === value).length
-    const isRight = count === 1 || (count === 0 && offset < logStarts[partition]!)
+    const isRight =
+      count === 1 ||
+      (count === 0 && (offset < logStarts[partition]! || gaps[partition]?.includes(offset) === true))
     context.judge.demand(isRight, 'exactly-once', () => `the output ${value} is stored ${count} times`)
   }
 }

@@ -52,6 +52,8 @@ export class GroupHistoryChecker {
         this.#end = operation
         for (const [partition, logStart] of operation.logStarts?.entries() ?? [])
           this.#of(partition).logStart = logStart
+        for (const [partition, gaps] of operation.gaps?.entries() ?? [])
+          this.#of(partition).gaps = new Set(gaps)
         return
       default:
         unreachable(operation)

@@ -93,6 +93,8 @@ export interface GroupEndOperation {
   readonly ends: readonly number[]
   /** Required if the topic was trimmed. */
   readonly logStarts?: readonly number[]
+  /** The offsets that have no record for the group by now. Some may have had one before. */
+  readonly gaps?: readonly (readonly number[])[]
   /** The group's count of lost records. */
   readonly lost: number
 }

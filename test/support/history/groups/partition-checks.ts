@@ -70,7 +70,7 @@ function unprocessedSince(history: PartitionHistory, { nextOffset, startMs }: Se
     const isDone = history.attempts
       .of(offset)
       .some(({ result, receivedMs }) => result === 'done' && receivedMs >= sinceMs)
-    if (isDone || history.parked.has(offset)) continue
+    if (isDone || history.parked.has(offset) || history.gaps.has(offset)) continue
     if (offset < history.logStart) trimmedCount++
     else retained.push(offset)
   }

@@ -26,6 +26,7 @@ export class PartitionHistory {
   /** The number of requested replays, by offset. */
   readonly replays = new Map<number, number>()
   logStart = 0
+  gaps: ReadonlySet<number> = new Set()
   /** No seek can have skipped a record from this offset on. */
   unskippedFrom: number
 
@@ -49,7 +50,7 @@ export class PartitionHistory {
 
   /** Whether the group may pass the record without an ack. */
   isExcused(offset: number): boolean {
-    return offset < this.logStart || this.parked.has(offset)
+    return offset < this.logStart || this.parked.has(offset) || this.gaps.has(offset)
   }
 
   /** Whether a seek may have ended the source by that time. */

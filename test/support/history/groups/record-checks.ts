@@ -96,8 +96,11 @@ export class RecordChecks {
 
   #checkPredecessor(offset: number, attempts: readonly Attempt[]): void {
     const history = this.#history
-    if (history.isExcused(offset - 1) || history.seeks.some(({ nextOffset }) => nextOffset === offset)) return
-    const before = this.#attemptsOf(offset - 1, attempts[0]!.source)
+    let previous = offset - 1
+    while (history.gaps.has(previous)) previous--
+    const isTarget = history.seeks.some(({ nextOffset }) => nextOffset > previous && nextOffset <= offset)
+    if (history.isExcused(previous) || isTarget) return
+    const before = this.#attemptsOf(previous, attempts[0]!.source)
     const skipping = attempts.find(
       ({ rank, receivedMs }) =>
         !wasDoneBy(before, receivedMs) &&
