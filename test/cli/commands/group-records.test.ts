@@ -12,6 +12,15 @@ test('synod group, on single records', async (t) => {
   const proxy = await startFaultyProxy(t, url)
   const run = (words: string, ...more: string[]) => commandsAt(proxy.url)(`group ${words}`, ...more)
 
+  await t.test('creates a group with a selection, and shows it', async () => {
+    const { name, produce, fetch } = await scene([1])
+    await produce(...['ada', 'bob', 'eu.1', 'eu.2'].map((key, total) => ({ key, value: { total } })))
+    const shown = /\nIt delivers only records with the key "ada" or a key that begins with "eu\.", if they match "total<3"\./
+    assert.match(await run(`create ${name} g --key ada --key-prefix eu. --filter total<3`), shown)
+    assert.match(await run(`show ${name} g`), shown)
+    assert.deepEqual((await fetch()).ids, ['0@1', '0@3'])
+  })
+
   await t.test('shows what runs and what waits, and retries or parks by error', async () => {
     const { name, fetch, settle } = await scene([4], QUEUE)
     const { delivery } = await fetch('member=ann')

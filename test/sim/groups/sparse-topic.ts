@@ -17,10 +17,7 @@ export const SELECTIONS = {
   filter: { filter: 'size>1' },
 } as const satisfies Record<string, Selection>
 
-/**
- * The topic of the runs with compaction or a selection. It has its own producer, and is deleted at the end, because the oracles
- * of plain topics expect every record to stay. It is never trimmed, so its groups must lose nothing.
- */
+/** The topic of the runs with compaction or a selection. It is never trimmed, so its groups must lose nothing. */
 export class SparseTopic {
   readonly topic: Topic
   /** Resolves when the last record is stored. */
@@ -77,7 +74,7 @@ export class SparseTopic {
     return 'value' in response ? response.value : undefined
   }
 
-  /** Deletes the topic. Returns the offsets of each partition that have no selected record by then. */
+  /** Deletes the topic, so that the brokers stop scanning it. Returns the offsets of each partition that have no selected record by then. */
   async takeGaps(): Promise<number[][]> {
     const caller = this.#caller
     await this.produced

@@ -111,6 +111,8 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     assertProblem(await create(key, 'salaries'), 'forbidden', /produce:salaries/)
     const manager = await createKey(['manage:orders', 'produce:news'])
     assertProblem(await create(manager.key, 'news'), 'forbidden', /read:orders/)
+    const spy = { body: { selection: { filter: 'salary>100' } } }
+    assertProblem(await as(manager.key, 'PUT /v1/topics/orders/groups/spy', spy), 'forbidden', /read:orders/)
     assert.equal((await create(key, 'orders-eu')).status, 201)
     assert.deepEqual(namesOf(await as(key, 'GET /v1/groups')), ['mailer'])
     assert.deepEqual(namesOf(await as(admin, 'GET /v1/groups')), ['billing', 'mailer'])

@@ -140,6 +140,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const { mode, from, config, selection: asked = {} } = c.req.valid('json')
       const selection = parseSelection(asked, 'invalid-field')
       const ref = await findGroupRef(c.env, c.req.valid('param'))
+      // The position and the lag of the group would show which records match.
+      if (selection !== undefined) authorize(c.env.principal, 'read', { topic: ref.topic.name })
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const existing = await groups.find(ref)
       if (existing !== undefined) c.env.changes?.delete('from')

@@ -74,11 +74,9 @@ export function selectionLine({ selection }: Pick<GroupStatus, 'selection'>): st
     ...keysBase64.map((key) => `the key ${key} (base64)`),
     ...keyPrefixes.map((prefix) => `a key that begins with ${quoted(prefix)}`),
   ]
-  const parts = [
-    ...(ofKeys.length > 0 ? [`with ${ofKeys.join(' or ')}`] : []),
-    ...(filter === undefined ? [] : [`that match ${quoted(filter)}`]),
-  ]
-  return `\nIt delivers only records ${parts.join(' ')}.`
+  if (ofKeys.length === 0) return `\nIt delivers only records that match ${quoted(filter!)}.`
+  const condition = filter === undefined ? '' : `, if they match ${quoted(filter)}`
+  return `\nIt delivers only records with ${ofKeys.join(' or ')}${condition}.`
 }
 
 function lagText({ lag, lagMs, partitions }: GroupStatus): string {

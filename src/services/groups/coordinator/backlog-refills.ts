@@ -75,6 +75,8 @@ async function findOffsets({ host, machine }: ShardLeadership, backlog: Backlog)
       if (hashes[index] === key && isSelected(group, batch, index)) offsets.push(batch.offsetOf(index))
     to = index < batch.recordCount ? batch.offsetOf(index) : batch.endOffset
     bytes += batch.byteLength
+    // A filter can take long, and batches from memory would never let the event loop turn.
+    if (group.selection?.filter !== undefined) await new Promise<void>((resolve) => host.clock.soon(resolve))
   }
   return { to: Math.min(to, end), offsets }
 }
