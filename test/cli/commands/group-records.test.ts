@@ -15,7 +15,8 @@ test('synod group, on single records', async (t) => {
   await t.test('creates a group with a selection, and shows it', async () => {
     const { name, produce, fetch } = await scene([1])
     await produce(...['ada', 'bob', 'eu.1', 'eu.2'].map((key, total) => ({ key, value: { total } })))
-    const shown = /\nIt delivers only records with the key "ada" or a key that begins with "eu\.", if they match "total<3"\./
+    const shown =
+      /\nIt delivers only records with the key "ada" or a key that begins with "eu\.", if they match "total<3"\./
     assert.match(await run(`create ${name} g --key ada --key-prefix eu. --filter total<3`), shown)
     assert.match(await run(`show ${name} g`), shown)
     assert.deepEqual((await fetch()).ids, ['0@1', '0@3'])

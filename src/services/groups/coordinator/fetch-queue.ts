@@ -191,6 +191,8 @@ export class FetchQueue {
     const leadership = this.#leadership
     const group = this.#group
     const isKeyed = group.config.order === 'key'
+    // Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
+    leadership.lookahead.readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }

@@ -108,6 +108,21 @@ test('a worker keeps a record that vanishes, and with it the key', async (t) => 
   assert.deepEqual(offsetsOf(await scene.fetch()), [1])
 })
 
+test('a record that keeps failing does not hide the new ones behind a gap', async (t) => {
+  const scene = await keyedScene(t, { group: { attemptsMax: null } })
+  await scene.produce('p')
+  await scene.settle(all(await scene.fetch(), 'failed', { delayMs: 0 }))
+  await scene.produce('xa')
+  await scene.erase('x')
+  let values = ''
+  for (let count = 0; count < 5; count++) {
+    const fetched = await scene.fetch({ limit: 1 })
+    values += valuesOf(fetched)
+    await scene.settle(all(fetched, 'failed', { delayMs: 0 }))
+  }
+  assert.match(values, /a/)
+})
+
 test('the backlog of a key can vanish without being lost', async (t) => {
   const scene = await keyedScene(t, { group: { order: 'key', leaseMs: 60_000 } })
   await scene.produce(`${'x'.repeat(200)}a`)
