@@ -267,7 +267,8 @@ class UnsafeRecovery {
       } catch (error) {
         const isPeerGone = error instanceof PeerUnreachable || error instanceof PeerLost
         const isUnknown = error instanceof SynodError && error.code === 'outcome-unknown'
-        if (!isPeerGone && !isUnknown && !isLeaderless(error)) throw error
+        const isBehind = error instanceof SynodError && error.code === 'replica-behind'
+        if (!isPeerGone && !isUnknown && !isBehind && !isLeaderless(error)) throw error
         if (clock.nowMs() >= endMs) throw unfinished(error as Error)
       }
       await sleep(clock, RETRY_MS)

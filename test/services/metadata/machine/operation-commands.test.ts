@@ -248,3 +248,16 @@ function checkStep(before: PartitionPlacement | undefined, after: PartitionPlace
   const gone = holdersOf(before).filter((broker) => !holdersOf(after).includes(broker))
   if (gone.length > 0) assert.equal(before.change?.phase, 'learning')
 }
+
+test('a partition that the controller finds with fewer replicas remembers how many it had', () => {
+  const { run, placement } = open()
+  run({
+    kind: 'recordConfiguration',
+    group: GROUP,
+    number: 1_001,
+    replicas: ids(3),
+    atMs: 0,
+    keepsFactor: true,
+  })
+  assert.deepEqual([placement().replicas, placement().replicationFactor], [[3], 3])
+})

@@ -102,7 +102,9 @@ const recordElected = defineCommand({
     // In the order of `replicas`. Without it, the voters have their registered stores.
     stores: z.array(FIELD.store).max(REPLICATION_FACTOR_MAX).readonly().optional(),
     atMs: whole,
+    keepsFactor: FIELD.keepsFactor,
   },
+  atLevel: keepsFactorAt,
   apply(command, tables) {
     const placement = tables.topics.partition(command.group)?.placement
     if (placement === undefined || command.number <= placement.configuration) return IGNORED
@@ -113,7 +115,14 @@ const recordElected = defineCommand({
       stores?.length === command.replicas.length
         ? command.replicas.map((broker, index) => ({ broker, store: stores[index]! }))
         : undefined
-    const after = recordConfiguration(placement, command.number, command.replicas, voters)
+    // The controller may see the result of an unsafe recovery before that records it.
+    const isShrunk = command.keepsFactor === true && command.replicas.length < placement.replicas.length
+    const after = recordConfiguration(
+      isShrunk ? rememberFactor(placement) : placement,
+      command.number,
+      command.replicas,
+      voters,
+    )
     const ended = after.change === undefined ? placement.change?.operation : undefined
     const isChosen = ended !== undefined && endMove(ended, after, command.atMs, tables)
     const event = tables.changePlacement(isChosen ? forgetFactor(after) : after)
