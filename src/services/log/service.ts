@@ -14,7 +14,7 @@ import type { Log, ReadRequest, ReadResult } from './port/log.ts'
 import { BatchSource } from './batches/batch-source.ts'
 import type { ScanTools } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
-import { SelectedReads, type SelectedRequest } from './scan/selected-reads.ts'
+import { SelectedReads } from './scan/selected-reads.ts'
 
 interface Given {
   readonly config: {
@@ -48,14 +48,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   return () => {
     const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, scanner)
     const ownWrites = new OwnWritesLog(log)
-    const selected = new SelectedReads({
-      ...tools,
-      timers: clock,
-      seed: crc32(node.bootId),
-      read: (request) => ownWrites.read(request),
-    })
-    const read = (request: ReadRequest) =>
-      request.selection === undefined ? ownWrites.read(request) : selected.read(request as SelectedRequest)
+    const selected = new SelectedReads({ ...tools, timers: clock, log: ownWrites }, crc32(node.bootId))
     const keys = new KeyLog(node, log, fullDisk)
     const latest: LatestValues = {
       async get(request) {
@@ -85,7 +78,12 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
         }
         return ownWrites.append(request, request.conditions === undefined ? log : keys)
       },
-      read: async (request) => counted(traffic, request, await read(request)),
+      read: async (request) =>
+        counted(
+          traffic,
+          request,
+          await (request.selection === undefined ? ownWrites : selected).read(request),
+        ),
       resolve: ownWrites.resolve.bind(ownWrites),
       leaderOf: log.leaderOf.bind(log),
     }

@@ -15,7 +15,7 @@ function waitFor(
   const waits = new SharedWaits(new VirtualClock(), () =>
     Promise.resolve({ ...shared, logStart: 0, highWatermark: 9 }),
   )
-  return waits.read('g' as GroupId, { ...readAll({} as Topic), recordsMax, waitMs: 1_000, isFollowing: true })
+  return waits.read(1 as GroupId, { ...readAll({} as Topic), recordsMax, waitMs: 1_000, isFollowing: true })
 }
 
 test('a reader that takes only a part of a shared read continues after that part', async () => {

@@ -10,7 +10,6 @@ import {
   PAGE_RECORDS,
   readPartitionPage,
   readRecord,
-  readTopicPage,
   WAIT_MS_MAX,
   type PageRequest,
   type PartitionPage,
@@ -18,6 +17,7 @@ import {
 } from '../../service/read/page.ts'
 import { fromCursor, isCursor } from '../../service/read/start-position.ts'
 import { findTarget } from '../../service/read/start.ts'
+import { readTopicPage } from '../../service/read/topic-page.ts'
 import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
 import {
   consistency,

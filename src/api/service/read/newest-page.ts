@@ -4,6 +4,7 @@ import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import { SELECTION_LEVEL } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
+import { readerPlaces } from '../log-reads.ts'
 import { encodeCursor } from './cursor.ts'
 import { readNeed } from './key-readers.ts'
 import { PageScan } from './page-scan.ts'
@@ -18,7 +19,7 @@ import {
 } from './page.ts'
 import { PositionSearch } from './position-search.ts'
 import { encodingTurn, PARTITION_BYTES } from './scheduler.ts'
-import { resolvePlan, type ReadTarget } from './start.ts'
+import { resolvePlan, type FreshnessOf, type ReadTarget } from './start.ts'
 
 /** One partition of a page that is read backwards. */
 class Lane {
@@ -80,19 +81,10 @@ export async function readNewestPage<Item extends Encoded>(
     throw new SynodError('invalid-parameter', "'wait' and order=newest cannot be combined.", {
       hint: 'No older record will arrive. To wait for new ones, leave out the order.',
     })
-  const starts = [...(await resolvePlan(caller, target, request.freshnessOf, false))]
-  const search = new PositionSearch(caller, topic, selection)
-  const end =
-    until === undefined
-      ? undefined
-      : await untilOffsetOf(search, topic, starts[0]![0], until, request.freshnessOf)
-  const first = (target.cursor?.firstPartition ?? 0) % starts.length
-  const lanes = [...starts.slice(first), ...starts.slice(0, first)].map(
-    ([partition, offset]) => new Lane(partition, offset, end?.offset ?? 0),
-  )
+  const lanes = await lanesOf(caller, target, request.freshnessOf, until)
   const page = new PageItems<Item>(request)
   const scan = new PageScan(caller.options.timers)
-  const claims: Claim[] = [account.take('readers', lanes.length)]
+  const claims: Claim[] = [account.take('readers', readerPlaces(lanes.length, selection))]
 
   const refill = async (lane: Lane, concurrent: number): Promise<void> => {
     const { partition, readTo: fromOffset, floor: untilOffset } = lane
@@ -145,6 +137,23 @@ export async function readNewestPage<Item extends Encoded>(
     logStart: latest!.logStart,
     highWatermark: latest!.isPartial === true ? undefined : latest!.highWatermark,
   }
+}
+
+/** In the order in which they are first read. */
+async function lanesOf(
+  caller: Caller,
+  target: ReadTarget,
+  freshnessOf: FreshnessOf,
+  until: string | undefined,
+): Promise<Lane[]> {
+  const { topic, selection, cursor } = target
+  const starts = [...(await resolvePlan(caller, target, freshnessOf, false))]
+  const search = new PositionSearch(caller, topic, selection)
+  const end =
+    until === undefined ? undefined : await untilOffsetOf(search, topic, starts[0]![0], until, freshnessOf)
+  const lanes = starts.map(([partition, offset]) => new Lane(partition, offset, end?.offset ?? 0))
+  const first = (cursor?.firstPartition ?? 0) % lanes.length
+  return [...lanes.slice(first), ...lanes.slice(0, first)]
 }
 
 function newestOf(lanes: readonly Lane[]): Lane | undefined {

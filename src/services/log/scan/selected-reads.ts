@@ -9,12 +9,11 @@ import { SCAN_STEP } from './scanner.ts'
 
 interface Parts extends ScanTools {
   /** A plain read, or a scan at a replica. */
-  readonly read: (request: ReadRequest & ScanRequest) => Promise<ReadResult>
+  readonly log: { read(request: ReadRequest & ScanRequest): Promise<ReadResult> }
   readonly timers: Timers
-  readonly seed: number
 }
 
-export type SelectedRequest = ReadRequest & { readonly selection: Selection }
+type SelectedRequest = ReadRequest & { readonly selection: Selection }
 
 /**
  * Makes selected reads wait. Old records are scanned at a replica, so that only matches travel. New ones reach this broker once, by
@@ -26,15 +25,16 @@ export class SelectedReads {
   readonly #watches = new Map<GroupId, KeyWatch>()
   #stopError: SynodError | undefined
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, seed: number) {
     this.parts = parts
-    this.#commons = { timers: parts.timers, seed: parts.seed, idleKeyCount: 0 }
+    this.#commons = { timers: parts.timers, seed, idleKeyCount: 0 }
   }
 
-  read(request: SelectedRequest): Promise<ReadResult> {
+  /** The request must have a selection. */
+  read(request: ReadRequest): Promise<ReadResult> {
     const isLive = request.isFollowing === true || request.waitMs > 0
-    if (!isLive || request.isBackward === true) return this.parts.read({ ...request, waitMs: 0 })
-    return new SelectedRead(this, request).run()
+    if (!isLive || request.isBackward === true) return this.parts.log.read({ ...request, waitMs: 0 })
+    return new SelectedRead(this, request as SelectedRequest).run()
   }
 
   /** The watch of the request's partition. With `start`, a read that has reached the end of the log, it begins one if needed. */
@@ -46,7 +46,7 @@ export class SelectedReads {
     if (this.#stopError !== undefined) throw this.#stopError
     const watch = new KeyWatch(this.#commons, start, async (fromOffset, signal) => {
       const wait = { waitMs: KEY_LINGER_MS, signal, isFollowing: true }
-      const read = await this.parts.read({ topic, partition, fromOffset, ...SCAN_STEP, ...wait })
+      const read = await this.parts.log.read({ topic, partition, fromOffset, ...SCAN_STEP, ...wait })
       // Records in memory come without a turn of the event loop.
       if (read.nextOffset < read.highWatermark) await this.parts.pace?.(SCAN_STEP.bytesMax / 2, 'key watches')
       return read
@@ -123,7 +123,7 @@ class SelectedRead {
       return this.#scanAtReplica()
     const { topic, partition, signal, holder } = this.#request
     const wait = { waitMs: Math.max(1, this.#leftMs), signal, holder, isFollowing: true }
-    const read = await this.#owner.parts.read({
+    const read = await this.#owner.parts.log.read({
       topic,
       partition,
       fromOffset: this.#position,
@@ -194,7 +194,7 @@ class SelectedRead {
 
   /** It has no signal, because a scan is short, and the reader must learn how far it came. */
   #scanAtReplica(more?: Partial<ReadRequest & ScanRequest>): Promise<ReadResult> {
-    return this.#owner.parts.read({ ...this.#rest(), waitMs: 0, signal: undefined, ...more })
+    return this.#owner.parts.log.read({ ...this.#rest(), waitMs: 0, signal: undefined, ...more })
   }
 
   #rest(): SelectedRequest {

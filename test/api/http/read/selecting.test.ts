@@ -62,7 +62,10 @@ test('selecting and reading backwards', async (t) => {
       'a2',
     ])
     const { body } = await api.get('/v1/topics/merged/partitions/9/records?order=newest&from=2&limit=1')
-    assert.deepEqual([pluck(body.records, 'offset'), body.nextOffset, body.highWatermark], [[1], 1, 5])
+    assert.deepEqual(
+      [pluck((body as Page).records, 'offset'), body.nextOffset, body.highWatermark],
+      [[1], 1, 5],
+    )
     await api.get('/v1/topics/merged/records?order=newest&wait=1s').expect(problem('invalid-parameter'))
     await api
       .get('/v1/topics/merged/partitions/9/records?order=newest&from=6')
@@ -76,7 +79,7 @@ test('selecting and reading backwards', async (t) => {
         '/v1/topics/merged/partitions/9/records?from=0&until=4&key=a2&key=a6',
       )
       assert.deepEqual(
-        [pluck(body.records, 'text'), body.nextOffset, headers['etag']],
+        [pluck((body as Page).records, 'text'), body.nextOffset, headers['etag']],
         [['a2'], 4, undefined],
       )
       await api.get('/v1/topics/merged/records?filter=a&filter=b').expect(problem('invalid-parameter'))
@@ -185,7 +188,7 @@ test('selecting and reading backwards', async (t) => {
         .text
     await create('admin', 'admin')
     const read = async (key: string) =>
-      api.get('/v1/topics/large/records?key=nobody').auth(key, { type: 'bearer' })
+      api.get('/v1/topics/large/records?key=absent').auth(key, { type: 'bearer' })
     const key = await create('reader', 'read:large', { readBytesPerSecond: 10_000 })
     assert.deepEqual((await read(key)).body.records, [])
     problem('rate-limited', { limit: 'readBytesPerSecond' })(await read(key))

@@ -5,12 +5,12 @@ import type { Selection } from '../../../../src/services/log/port/selection.ts'
 import { KEY_LINGER_MS, KeyWatch } from '../../../../src/services/log/scan/key-watch.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { VirtualClock } from '../../../support/virtual-clock.ts'
-import { offsetsIn, withOutsider } from './support.ts'
+import { offsetsIn, withFourBrokers } from './support.ts'
 
 const many = (count: number, key: string) => Array<string>(count).fill(key)
 
 test('live readers with a selection', async (t) => {
-  const { cluster, topic, leader, follower, followers, outside, put, read } = await withOutsider(t)
+  const { cluster, topic, leader, follower, followers, outside, put, read } = await withFourBrokers(t)
   const replicas = [leader, ...followers].map((id) => partitionOn(cluster, id, topic))
   const end = () => Math.max(...replicas.map(({ highWatermark }) => highWatermark))
   const wait = (at: number, selection: Selection | undefined, fromOffset = end(), waitMs = 5_000) =>

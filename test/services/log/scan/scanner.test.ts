@@ -6,20 +6,20 @@ import type { KeyOffsets } from '../../../../src/services/log/scan/key-offsets.t
 import { Scanner } from '../../../../src/services/log/scan/scanner.ts'
 import { highWatermark, partitionOn } from '../../../replication/with-topic.ts'
 import { readAll } from '../../../support/cluster.ts'
-import { offsetsIn, withOutsider } from './support.ts'
+import { offsetsIn, withFourBrokers } from './support.ts'
 
 const KEYS = Array.from({ length: 1_500 }, (_, n) => (n % 7 === 0 ? undefined : `k${(n * n) % 23}`))
 const BATCH_SIZES = [1, 1, 40, 3, 1_000, 1, 200, 254]
 
 const CASES: [Selection | undefined, (key: string | undefined) => boolean][] = [
   [{ keys: ['k1', 'k4'] }, (key) => key === 'k1' || key === 'k4'],
-  [{ keys: ['nobody'] }, () => false],
+  [{ keys: ['absent'] }, () => false],
   [{ keyPrefixes: ['k1'], filter: '-key:k12' }, (key) => key?.startsWith('k1') === true && key !== 'k12'],
   [undefined, () => true],
 ]
 
 test('scans', async (t) => {
-  const { cluster, topic, leader, follower, outside, put, read } = await withOutsider(t)
+  const { cluster, topic, leader, follower, outside, put, read } = await withFourBrokers(t)
   let count = 0
   for (const size of BATCH_SIZES) await put(KEYS.slice(count, (count += size)), 'x'.repeat(300))
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), KEYS.length))
@@ -66,7 +66,7 @@ test('scans', async (t) => {
     }
     const scanner = new Scanner({ nowMs: () => 0 }, index)
     await check((more) => scanner.scan(partition, { ...readAll(topic), ...more }))
-    const { scanned } = await scanner.scan(partition, { ...readAll(topic), selection: { keys: ['nobody'] } })
+    const { scanned } = await scanner.scan(partition, { ...readAll(topic), selection: { keys: ['absent'] } })
     assert.equal(scanned?.records, 13 + 200)
   })
 

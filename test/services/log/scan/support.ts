@@ -4,7 +4,7 @@ import { withTopic } from '../../../replication/with-topic.ts'
 import { readAll, textRecord } from '../../../support/cluster.ts'
 
 /** Four brokers, of which `outside` has no replica of the topic. */
-export async function withOutsider(t: TestContext) {
+export async function withFourBrokers(t: TestContext) {
   const scene = await withTopic(t, { size: 4 })
   const { cluster, topic, leader, followers } = scene
   const outside = cluster.others(leader, ...followers)[0]!
