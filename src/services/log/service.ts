@@ -50,23 +50,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
     const ownWrites = new OwnWritesLog(log)
     const selected = new SelectedReads({ ...tools, timers: clock, log: ownWrites }, crc32(node.bootId))
     const keys = new KeyLog(node, log, fullDisk)
-    const latest: LatestValues = {
-      async get(request) {
-        const { topic, partition } = request
-        const batch = await keys.get({
-          ...request,
-          freshness: ownWrites.freshnessOf(topic, partition, request.freshness),
-        })
-        if (batch !== undefined) traffic.read(topic.name, 1, batch.byteLength)
-        return batch
-      },
-      async scan(request) {
-        const part = await keys.scan(request)
-        if (part.batch !== undefined)
-          traffic.read(request.topic.name, part.batch.recordCount, part.batch.byteLength)
-        return part
-      },
-    }
+    const latest = latestValues(keys, ownWrites, traffic)
     const port: Log = {
       // An async function would cost every append another promise and three microtasks.
       append(request) {
@@ -101,6 +85,26 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
       },
       pools: () => [batches.loads.places, scanner.queue.places],
     } satisfies RunningService
+  }
+}
+
+function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): LatestValues {
+  return {
+    async get(request) {
+      const { topic, partition } = request
+      const batch = await keys.get({
+        ...request,
+        freshness: ownWrites.freshnessOf(topic, partition, request.freshness),
+      })
+      if (batch !== undefined) traffic.read(topic.name, 1, batch.byteLength)
+      return batch
+    },
+    async scan(request) {
+      const part = await keys.scan(request)
+      if (part.batch !== undefined)
+        traffic.read(request.topic.name, part.batch.recordCount, part.batch.byteLength)
+      return part
+    },
   }
 }
 
