@@ -166,7 +166,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         'Erases the records of these keys that are stored by now, in every partition. All other records keep their ' +
         'offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from ' +
         'this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what ' +
-        'was trimmed or deleted, and the topic need not exist any more.',
+        'was trimmed or deleted, and the topic may already be deleted.',
       request: {
         params: topicParams,
         body: { content: json(erasureSchema, { keys: ['customer-42'] }), required: true },

@@ -15,7 +15,7 @@ import { markLeaks } from './leaks.ts'
 import { blanked, findRemnants, type Remnant } from './remnants.ts'
 import type { Sweeper } from './sweeper.ts'
 
-/** Purges that nobody has asked for rewrite this much live data on average, */
+/** Purges that start by themselves rewrite this much live data on average, */
 const BYTES_PER_MS = 1024
 /** but one of them starts within this time. */
 const REST_MS_MAX = 24 * 3_600_000

@@ -45,7 +45,7 @@ export class Reclaimer extends BackgroundPace {
     return this.paced(() => database.compact(range))
   }
 
-  /** Writes the database's buffer to a table, and deletes its log and the files that nothing reads any more. */
+  /** Writes the database's buffer to a table, and deletes its log and the files that are no longer read. */
   flush(database: KeyValue): Promise<void> {
     return this.compact(database, { from: FLOOR_KEY, below: FLOOR_KEY })
   }

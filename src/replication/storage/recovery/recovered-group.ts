@@ -102,13 +102,11 @@ async function checkCoverage({ index, log }: LogSource): Promise<void> {
   }
 }
 
-/** Returns the applied suspects that are still damaged. Later records may have replaced or trimmed the others. */
+/** Returns the applied suspects that are still damaged. Later records may have replaced the others. */
 async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promise<readonly DamagedEntry[]> {
   const damaged: DamagedEntry[] = []
   const { applied } = source.log
-  const slots = new Set(
-    suspects.filter((slot) => slot >= firstSlotOf(source.log) && slot <= applied.slot).sort((a, b) => a - b),
-  )
+  const slots = new Set(suspects.filter((slot) => slot <= applied.slot).sort((a, b) => a - b))
   for (const slot of slots) {
     const read = await readSlots(source, { from: slot, to: slot, bytesMax: 1 })
     damaged.push(...read.filter(isDamaged))
