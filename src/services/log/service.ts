@@ -34,7 +34,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   const pace = paceReads && ((byteCount: number) => paceReads(byteCount, 'disk'))
   const batches = new BatchSource({ store, bytesMax, nowMs: tools.nowMs, pace })
   const scanner = new Scanner(tools, INDEXED_OFFSETS)
-  const indexer = new Indexer(node, batches.loads, fullDisk)
+  const indexer = new Indexer(node, { diskReads: batches.loads, pace: paceReads }, fullDisk)
   const records = recordsKind({
     batches,
     time,

@@ -22,6 +22,7 @@ const TOPIC = 'registers'
 const CLIENT_COUNT = 5
 const RETRY_MS = 100
 const ATTEMPTS_MAX = 4
+const SETTLED_ATTEMPTS_MAX = PROGRESS_MAX_MS / RETRY_MS
 const CREATED_MAX_MS = 120_000
 /** No jump of a clock makes a partition forget an idempotency key. */
 const DEDUP = { dedupWindowMs: 7 * 24 * 3_600_000 }
@@ -210,11 +211,14 @@ export class RegistersWorkload implements Workload {
   async #readAndDelete(topic: Topic): Promise<void> {
     for (const broker of this.#context.brokers.values()) {
       for (const key of this.#keys)
-        while (
-          (await this.#read(broker, topic, key, 'local').catch(rejectionOf)) !==
-          this.#parts.oracle.stateOf(key)
-        )
-          await sleep(this.#context, RETRY_MS)
+        for (let attempt = 1; ; attempt++, await sleep(this.#context, RETRY_MS)) {
+          const found = await this.#read(broker, topic, key, 'local').catch(rejectionOf)
+          if (found === this.#parts.oracle.stateOf(key)) break
+          this.#demand(
+            attempt < SETTLED_ATTEMPTS_MAX,
+            `broker ${broker.id} keeps giving ${key} as ${JSON.stringify(found)}`,
+          )
+        }
       await this.#readTable(broker, topic).catch(rejectionOf)
     }
     await this.#insist(async ({ topics }) => {

@@ -37,6 +37,7 @@ type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata'>
 /** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while they are. */
 export class Indexer implements IndexHost {
   readonly diskReads: WorkQueue
+  readonly pace: IndexHost['pace']
   database: KeyDatabase | undefined
   readonly #node: IndexerNode
   readonly #disk: { readonly refusesWrites: boolean }
@@ -53,9 +54,14 @@ export class Indexer implements IndexHost {
   #mustDestroy = false
   #isStopped = false
 
-  constructor(node: IndexerNode, diskReads: WorkQueue, disk: { readonly refusesWrites: boolean }) {
+  constructor(
+    node: IndexerNode,
+    reads: Pick<IndexHost, 'diskReads' | 'pace'>,
+    disk: { readonly refusesWrites: boolean },
+  ) {
     this.#node = node
-    this.diskReads = diskReads
+    this.diskReads = reads.diskReads
+    this.pace = reads.pace
     this.#disk = disk
     this.#verifyAtMs = node.clock.nowMs() + VERIFY_EVERY_MS
   }

@@ -1,5 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
-import type { Holder } from '../../../base/pools/holder.ts'
+import { turnOf, type Holder } from '../../../base/pools/holder.ts'
 import type { WorkQueue } from '../../../base/pools/work-queue.ts'
 import type { Entry } from '../../../consensus/paxos/state.ts'
 import type { Waiting } from '../../../replication/replica/proposals.ts'
@@ -9,16 +9,21 @@ import { hashPartition, type Partitioner } from '../port/partitioner.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import type { PartitionKeys } from '../replica/partition-keys.ts'
 import type { Partition } from '../replica/partition.ts'
+import type { ScanTools } from '../scan/scan.ts'
 import { eachKey } from './batch-keys.ts'
 import type { KeyDatabase } from './key-database.ts'
 import { KeyWatches } from './key-watches.ts'
 import { rowsOfKey, type Head } from './rows.ts'
+
+/** In the unit of `pace`. */
+const RECORD_COST = 32
 
 /** What the indexes of a broker share. */
 export interface IndexHost {
   /** Undefined until it is open. No index has a generation meanwhile. */
   readonly database: KeyDatabase | undefined
   readonly diskReads: WorkQueue
+  readonly pace: ScanTools['pace']
   hash(key: Buffer): KeyHash
   /** The index has work for the indexer. */
   wake(index: KeyIndex): void
@@ -109,7 +114,7 @@ export class KeyIndex implements PartitionKeys {
     if (fromOffset >= untilOffset) return []
     const { database, diskReads } = this.#host
     if (database === undefined) throw this.behind()
-    const { holder = { group: `partition:${this.partition.group}`, caller: '', isAdmin: false } } = seek
+    const { holder = this.#ownHolder } = seek
     const range = rowsOfKey(generation, this.#host.hash(key), fromOffset, untilOffset)
     return diskReads.run(holder, () =>
       database.offsets({ ...range, countMax, reverse: isOldestFirst }).catch((error: unknown) => {
@@ -117,6 +122,16 @@ export class KeyIndex implements PartitionKeys {
         throw this.behind()
       }),
     )
+  }
+
+  /** Call it before looking at the keys of this many records, so that many lookups cannot block the event loop together. */
+  pace(recordCount: number, holder = this.#ownHolder): Promise<void> | undefined {
+    return this.#host.pace?.(recordCount * RECORD_COST, turnOf(holder))
+  }
+
+  /** The checks of conditions take turns by partition. */
+  get #ownHolder(): Holder {
+    return { group: `partition:${this.partition.group}`, caller: '', isAdmin: false }
   }
 
   /** A row contradicts the log. Returns the error for the reader. */

@@ -1,4 +1,4 @@
-import { hasCode, isLeaderless } from '../../../base/errors.ts'
+import { hasCode, isLeaderless, SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -15,7 +15,16 @@ import { strayRecord } from './lookups.ts'
 
 /** Partitions that are asked at the same time whether they hold keys of other partitions. */
 const CONCURRENT_SURVEYS_MAX = 8
+/** The lookups in other partitions that one request may cause. */
+const STRAY_LOOKUPS_MAX = 200
 const LINEARIZABLE = { consistency: 'linearizable' } as const
+
+/** Which partitions of a topic hold keys of other partitions. */
+interface Survey {
+  readonly open: Set<number>
+  readonly found: number[]
+  running?: Promise<void>
+}
 
 interface Place {
   readonly topic: Topic
@@ -29,8 +38,8 @@ export class KeyLog {
   readonly #node: Pick<Node, 'registry' | 'router'>
   readonly #log: PartitionLog
   readonly #calls: ReturnType<typeof defineKeyCalls>
-  /** The partitions that hold keys of other partitions. Each change of a topic makes a new `config`. */
-  readonly #surveys = new WeakMap<Topic['config'], Promise<readonly number[]>>()
+  /** Each change of a topic makes a new `config`. */
+  readonly #surveys = new WeakMap<Topic['config'], Survey>()
 
   constructor(
     node: Pick<Node, 'registry' | 'router' | 'clock'>,
@@ -72,28 +81,44 @@ export class KeyLog {
   async #checkKeys({ topic, partition: home, holder }: Place, keys: readonly TextOrBytes[]): Promise<void> {
     if (!hasKeyIndex(topic.config)) throw keyIndexRequired(topic)
     if (topic.partitions.length === 1 || topic.revision === 1) return
-    for (const partition of await this.#survey(topic))
-      for (const key of partition === home ? [] : keys) {
+    const others = (await this.#partitionsWithStrays(topic)).filter((partition) => partition !== home)
+    if (others.length * keys.length > STRAY_LOOKUPS_MAX)
+      throw new SynodError(
+        'key-misplaced',
+        `${others.length} partitions of topic '${topic.name}' hold keys of other partitions, which is too many to search.`,
+        {
+          hint: 'Trim the records from before the key index, or copy the records to a new topic with keyIndex.',
+        },
+      )
+    for (const partition of others)
+      for (const key of keys) {
         const stray = await this.#latest({ topic, partition, holder }, key)
         if (stray !== undefined) throw strayRecord(partition, stray.baseOffset, home)
       }
   }
 
   /** Its result stays true, because a leader that has answered refuses misplaced keys. */
-  #survey(topic: Topic): Promise<readonly number[]> {
-    let survey = this.#surveys.get(topic.config)
-    if (survey !== undefined) return survey
-    const found: number[] = []
-    const waiting = topic.partitions.keys()
-    const askAll = async () => {
-      for (const partition of waiting)
-        if (await this.#ask({ topic, partition, freshness: LINEARIZABLE }, this.#calls.hasStrays, {}))
-          found.push(partition)
+  async #partitionsWithStrays(topic: Topic): Promise<readonly number[]> {
+    const survey: Survey = this.#surveys.get(topic.config) ?? {
+      open: new Set(topic.partitions.keys()),
+      found: [],
     }
-    survey = Promise.all(Array.from({ length: CONCURRENT_SURVEYS_MAX }, askAll)).then(() => found)
-    survey.catch(() => this.#surveys.delete(topic.config))
     this.#surveys.set(topic.config, survey)
-    return survey
+    if (survey.open.size > 0)
+      await (survey.running ??= this.#run(survey, topic).finally(() => delete survey.running))
+    return survey.found
+  }
+
+  /** Ends at the first failure. The next run asks only the partitions that have not answered. */
+  async #run({ open, found }: Survey, topic: Topic): Promise<void> {
+    const ask = async (partition: number) => {
+      if (await this.#ask({ topic, partition, freshness: LINEARIZABLE }, this.#calls.hasStrays, {}))
+        found.push(partition)
+      open.delete(partition)
+    }
+    while (open.size > 0)
+      for (const outcome of await Promise.allSettled([...open].slice(0, CONCURRENT_SURVEYS_MAX).map(ask)))
+        if (outcome.status === 'rejected') throw outcome.reason
   }
 
   async #latest(place: Place, key: TextOrBytes): Promise<CommittedBatch | undefined> {

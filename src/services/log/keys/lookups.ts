@@ -11,8 +11,8 @@ import type { Head } from './rows.ts'
 
 /** How much of the log a lookup reads because the index does not cover it yet. */
 const UNCOVERED = { recordsMax: 20_000, bytesMax: 16 * 1024 * 1024 }
-/** What one part of a table looks at. */
-const TABLE_SCAN = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
+/** One read of the log. A part of a table makes one. */
+const STEP = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
 /** Seeks that one lookup has in the queue of the disk. */
 const CONCURRENT_SEEKS_MAX = 4
 const ATTEMPTS_MAX = 4
@@ -53,7 +53,7 @@ export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder)
   return look(index, holder, async (view) => {
     const fromOffset = Math.max(bounds.fromOffset, index.partition.logStart)
     if (fromOffset >= untilOffset) return { batch: undefined, nextOffset: untilOffset, scannedBytes: 0 }
-    const read = await view.read(fromOffset, TABLE_SCAN)
+    const read = await view.scan(fromOffset, untilOffset)
     let nextOffset = Math.min(read.nextOffset, untilOffset)
     let byteCount = 0
     // A key that repeats within the part needs only one seek. The map is in the order of the offsets.
@@ -157,7 +157,7 @@ class View {
     if (untilOffset - from > UNCOVERED.recordsMax) throw this.#index.behind()
     for (let bytesMax = UNCOVERED.bytesMax; from < untilOffset;) {
       if (bytesMax <= 0) throw this.#index.behind()
-      const { batches, nextOffset } = await this.read(from, { recordsMax: untilOffset - from, bytesMax })
+      const { batches, nextOffset } = await this.scan(from, untilOffset)
       for (const batch of batches)
         eachKey(batchBody(batch), (key, at) => {
           const offset = batch.offsetOf(at)
@@ -170,7 +170,7 @@ class View {
 
   /** Undefined if the record is gone. Compaction and erasure then have removed the older records of its key too. */
   async recordAt(offset: number, key: Buffer): Promise<EncodedRecord | undefined> {
-    const [batch] = (await this.read(offset, { recordsMax: 1, bytesMax: 1 })).batches
+    const [batch] = (await this.#read(offset, { recordsMax: 1, bytesMax: 1 })).batches
     const [record] = batch === undefined ? [] : encodedRecords(batch, offset, offset + 1)
     if (record === undefined) return undefined
     if (keyOfRecord(record.bytes)?.equals(key) !== true) this.contradicts('A row leads to another key.')
@@ -182,8 +182,19 @@ class View {
     if (this.isValid) throw this.#index.distrust(reason)
   }
 
+  /** Reads the next records, and waits for the caller's turn to look at them. */
+  async scan(fromOffset: number, untilOffset: number) {
+    const recordsMax = Math.min(STEP.recordsMax, untilOffset - fromOffset)
+    const read = await this.#read(fromOffset, { ...STEP, recordsMax })
+    await this.#index.pace(
+      read.batches.reduce((sum, { recordCount }) => sum + recordCount, 0),
+      this.#holder,
+    )
+    return read
+  }
+
   /** For an offset below the high watermark. */
-  async read(fromOffset: number, limits: { readonly recordsMax: number; readonly bytesMax: number }) {
+  async #read(fromOffset: number, limits: { readonly recordsMax: number; readonly bytesMax: number }) {
     const bounds = { fromOffset, ...limits, waitMs: 0, signal: undefined, holder: this.#holder }
     const read = await this.#index.partition.read(bounds)
     // The replica was reset to a shorter log.

@@ -6,6 +6,7 @@ import type { WriteOperation } from '../../../../src/replication/storage/key-val
 import { KeyDatabase } from '../../../../src/services/log/keys/key-database.ts'
 import type { KeyIndex } from '../../../../src/services/log/keys/key-index.ts'
 import { putKey, rowsOfGeneration, writeKey } from '../../../../src/services/log/keys/rows.ts'
+import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
 import type { AppendRequest } from '../../../../src/services/log/port/log.ts'
 import { hashPartition } from '../../../../src/services/log/port/partitioner.ts'
 import { partitionOn, slotCount, withTopic } from '../../../replication/with-topic.ts'
@@ -156,6 +157,19 @@ test('the rows of trimmed records are swept, and all rows when the index is turn
   await untilRows(1)
   await restart(cluster)
   await cluster.until(() => assert.equal(cluster.disk(1).keys.rows, undefined))
+})
+
+test('an erased key has no value, and its rows are swept', async (t) => {
+  const { cluster, topic } = await withTopic(t, ALONE, INDEXED)
+  const { put, get, covered, index } = keysAt(cluster, topic)
+  for (const key of ['ada', 'bob', 'ada']) await put(key, 'x')
+  await covered()
+  const keyHashes = [keyHash(cluster.ports(1).cluster.clusterId, 'ada')]
+  const partition = partitionOn(cluster, 1, topic)
+  await cluster.until(() => assert.ok(partition.erase({ id: 'e', keyHashes, beforeOffset: 3 })))
+  assert.deepEqual([await get('ada'), await get('bob')], [undefined, 'x'])
+  await cluster.until(() => assert.equal(cluster.disk(1).keys.rows?.pairCount, 2 + 1))
+  assert.deepEqual([await get('bob'), index().serving?.rowCount], ['x', 1])
 })
 
 test('a leader refuses a misplaced key from a broker that does not know of the index yet', async (t) => {
