@@ -64,7 +64,7 @@ async function timeMs(run: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs
 }
 
-/** A lookup still scans the newest records, but a read of a key that does not exist shows when no record is left to scan. */
+/** A read of a key that does not exist scans only the records that the index lacks. */
 function untilIndexed(topicUrl: string): Promise<void> {
   return within(INDEXED_MS_MAX, async () => {
     const page = JSON.parse(await textOf(`${topicUrl}/records?key=absent&order=newest`)) as {
@@ -180,5 +180,6 @@ await withCluster(async (cluster) => {
   console.log(
     `W3 with the index: ${perSecond} records/s, ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')} of W3 without (goal: 0.7)`,
   )
-}).finally(() => rm(inspectors, { recursive: true }))
+})
+await rm(inspectors, { recursive: true })
 agent.destroy()

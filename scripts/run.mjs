@@ -20,7 +20,10 @@ const PROGRAMS = {
     ],
     flips: ['test/system/flips/main', 'flips bits in every kind of file of real brokers'],
     fuzz: ['test/system/fuzz/main', 'sends odd bytes, bodies and frames'],
-    linearizable: ['test/system/linearizable/main', 'checks reads and conditional writes with Porcupine (needs Go)'],
+    linearizable: [
+      'test/system/linearizable/main',
+      'checks reads and conditional writes with Porcupine (needs Go)',
+    ],
     outside: [
       'test/system/outside/main',
       'runs Schemathesis, Autobahn, Chromium, Prometheus and four proxies against brokers',

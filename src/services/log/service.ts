@@ -50,7 +50,6 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
     const ownWrites = new OwnWritesLog(log)
     const selected = new SelectedReads({ ...tools, timers: clock, log: ownWrites }, crc32(node.bootId))
     const keys = new KeyLog(node, log, fullDisk)
-    const latest = latestValues(keys, ownWrites, traffic)
     const port: Log = {
       // An async function would cost every append another promise and three microtasks.
       append(request) {
@@ -76,7 +75,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
       return ownWrites.trim(topic, partition, beforeOffset)
     }
     return {
-      ports: { log: port, latest },
+      ports: { log: port, latest: latestValues(keys, ownWrites, traffic) },
       ready: () => void indexer.removeOrphans(),
       provides: { log, trim },
       stop() {
@@ -88,6 +87,7 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
   }
 }
 
+/** The table needs no freshness here, because its ends were resolved with it. */
 function latestValues(keys: KeyLog, ownWrites: OwnWritesLog, traffic: Traffic): LatestValues {
   return {
     async get(request) {

@@ -1,4 +1,5 @@
-import { NO_VALUE, type KeyCondition } from '../../../src/services/log/port/keys.ts'
+import { NO_VALUE } from '../../../src/services/log/port/keys.ts'
+import type { KeyCondition } from '../../../src/services/log/port/log.ts'
 import type { StoredRecord } from '../../../src/services/log/port/record.ts'
 import { committedBatch } from '../../../src/services/log/records/committed-batch.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'

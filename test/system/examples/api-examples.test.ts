@@ -32,7 +32,7 @@ const REFUSED: Readonly<Record<string, number>> = {
 }
 
 /** These run first, because other examples depend on them. */
-const FIRST = ['createTopic', 'moveReplicas', 'createGroup']
+const FIRST = ['createTopic', 'moveReplicas', 'createGroup', 'putValue']
 /** These run last, because they are destructive. */
 const LAST = ['deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
 /** These run after all others, because the first key closes the cluster. */
@@ -53,7 +53,8 @@ const WITH_KEY = [
 
 /** The request of an operation with every example that the document has for it. */
 function requestOf(method: string, path: string, operation: Operation, known: Known) {
-  let address = path
+  // Other examples add partitions to the topic, which a key index forbids.
+  let address = path.replace('{topic}/keys', 'carts/keys')
   const query = new URLSearchParams()
   const headers: Record<string, string> = {}
   for (const { name, in: place, schema } of operation.parameters ?? []) {
@@ -191,8 +192,9 @@ function rankOf({ operationId }: Operation): number {
   return place === -1 ? [...LAST, ...WITH_KEY].indexOf(operationId) : place - FIRST.length - 1
 }
 
-/** The examples need more than 100 records in partition 0. */
+/** The examples need more than 100 records in partition 0, and a topic with a key index. */
 async function fill(url: string): Promise<void> {
+  assert.equal((await call(url, '/v1/topics/carts', json('PUT', { config: { keyIndex: true } }))).status, 201)
   const records = Array.from({ length: 120 }, (_, at) => ({ partition: 0, text: `order ${at}` }))
   assert.equal((await call(url, '/v1/topics/orders/batches', json('POST', { records }))).status, 201)
 }

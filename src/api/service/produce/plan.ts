@@ -5,8 +5,8 @@ import {
   CONDITIONS_PER_BATCH_MAX,
   keyIndexRequired,
   wrongPartition,
-  type KeyCondition,
 } from '../../../services/log/port/keys.ts'
+import type { KeyCondition } from '../../../services/log/port/log.ts'
 import { hashPartition } from '../../../services/log/port/partitioner.ts'
 import type { Idempotency, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'

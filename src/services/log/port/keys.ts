@@ -50,13 +50,6 @@ export const NO_VALUE = -1
 /** Each condition costs the leader a seek. */
 export const CONDITIONS_PER_BATCH_MAX = 100
 
-/** An append with conditions is stored only if all of them hold just before its first record. */
-export interface KeyCondition {
-  readonly key: TextOrBytes
-  /** The offset of the key's latest record, `NO_VALUE`, or `any` value. */
-  readonly expected: number | 'any'
-}
-
 export function keyIndexRequired({ name }: Pick<Topic, 'name'>): SynodError {
   return new SynodError('key-index-required', `Topic '${name}' has no key index.`, {
     hint: `Turn it on with PATCH /v1/topics/${name} {"config":{"keyIndex":true}}.`,

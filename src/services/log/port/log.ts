@@ -1,7 +1,6 @@
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { BrokerId } from '../../../base/ids.ts'
-import type { KeyCondition } from './keys.ts'
-import type { CommittedBatch, Idempotency, RecordDraft } from './record.ts'
+import type { CommittedBatch, Idempotency, RecordDraft, TextOrBytes } from './record.ts'
 import type { Selection } from './selection.ts'
 import type { Topic } from '../../../base/topic.ts'
 
@@ -52,6 +51,13 @@ export interface AppendRequest {
   readonly acks: 'majority' | 'all'
   /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
+}
+
+/** An append with conditions is stored only if all of them hold just before its first record. */
+export interface KeyCondition {
+  readonly key: TextOrBytes
+  /** The offset of the key's latest record, `NO_VALUE`, or `any` value. */
+  readonly expected: number | 'any'
 }
 
 export interface AppendReceipt {

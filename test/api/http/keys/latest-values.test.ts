@@ -112,7 +112,9 @@ test('latest values over HTTP', async (t) => {
     await refusedBatch('invalid-field', { text: 'no key', expectedKeyOffset: 0 })
     await refusedBatch('invalid-parameter', ...events(3), { partition: 0 }, { partition: 1 })
     await refusedBatch('batch-too-large', ...Array.from({ length: 101 }, () => events(3)[0]!))
-    await refused('invalid-field', 'POST', `${path}/ingest`, { body: Buffer.from(JSON.stringify(events(3)[0])) })
+    await refused('invalid-field', 'POST', `${path}/ingest`, {
+      body: Buffer.from(JSON.stringify(events(3)[0])),
+    })
   })
 
   await t.test(
