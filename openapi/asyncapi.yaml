@@ -397,6 +397,7 @@ components:
         - $ref: "#/components/schemas/TopicEvent"
         - $ref: "#/components/schemas/OperationEvent"
         - $ref: "#/components/schemas/PaxosEvent"
+        - $ref: "#/components/schemas/TopicsEvent"
     binaryRecords:
       name: binaryRecords
       title: binaryRecords
@@ -730,6 +731,10 @@ components:
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
         key:
           type: string
         keyBase64:
@@ -769,10 +774,6 @@ components:
           maximum: 9007199254740991
           description: Bytes of the value, which follows the header; a tombstone has none.
           format: int64
-        appendedAt:
-          type: string
-          format: date-time
-          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
         headerList:
           type: array
           items:
@@ -1135,7 +1136,7 @@ components:
             $ref: "#/components/schemas/FeedEvent"
         cursor:
           type: string
-          description: The position after these events. Omitted if more follow at once, and by the `paxos` feed.
+          description: The position after these events. Omitted if more follow at once, and by the feeds `paxos` and `topics`.
       required:
         - type
         - sid
@@ -1909,6 +1910,8 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/SessionRecord"
+        position:
+          $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
           description: The position after this frame. Omitted only for a group.
@@ -1936,7 +1939,7 @@ components:
         - epoch
         - records
       additionalProperties: false
-      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match.
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match. If the frame ends with such a range, `position` says where that ends.
     ReleaseFrame:
       type: object
       properties:
@@ -2277,6 +2280,11 @@ components:
           type: string
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: "Only with `order=newest`: the time of the append, if `timestamp` is another."
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
@@ -2738,6 +2746,29 @@ components:
         - partitionCount
       additionalProperties: false
       description: A topic was created, altered or deleted.
+    TopicsEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - topics
+        time:
+          type: string
+          format: date-time
+          description: When the broker made the list.
+          example: 2026-01-31T12:00:00.000Z
+        topics:
+          type: array
+          items:
+            type: string
+          description: Their names, in order. At most 1000.
+      required:
+        - type
+        - time
+        - topics
+      additionalProperties: false
+      description: All topics that match the pattern and that the caller may read. It is the first event, and is sent again whenever the list changes.
     UnsubscribeFrame:
       type: object
       properties:
@@ -2790,6 +2821,7 @@ components:
           enum:
             - cluster
             - paxos
+            - topics
           description: The feed to watch.
         topic:
           type: string
@@ -2807,6 +2839,11 @@ components:
           minimum: 1
           maximum: 999999999999999
           description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
+        pattern:
+          type: string
+          maxLength: 250
+          description: "For the feed `topics`: a name, or a prefix and `*`, as in a grant."
+          example: orders-*
         after:
           type: string
           maxLength: 1024

@@ -22,13 +22,16 @@ export class TopicDirectory {
   readonly #calls: ControllerCalls
   readonly #requireWritable: () => void
   readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
+  #changeCount = 0
 
   constructor(group: MetadataGroup, calls: ControllerCalls, requireWritable: () => void) {
     this.#group = group
     this.#calls = calls
     this.#requireWritable = requireWritable
     group.events.on('change', (event) => {
+      if (event.kind === 'topic-deleted') this.#changeCount++
       if (event.kind !== 'partitions-created' && event.kind !== 'topic-altered') return
+      this.#changeCount++
       for (const listener of this.#watchers.get(event.topic.name) ?? []) listener(event.topic)
     })
   }
@@ -64,6 +67,10 @@ export class TopicDirectory {
 
   list(query: TopicQuery): readonly Topic[] {
     return this.#group.metadata.listTopics(query)
+  }
+
+  changeCount(): number {
+    return this.#changeCount
   }
 
   suggest(name: string, isVisible: (name: string) => boolean): string | undefined {

@@ -176,6 +176,9 @@ export const recordSchema = z
     partition: partitionNumber,
     offset: offsetNumber,
     timestamp: time('The producer’s timestamp, or else the time of the append.'),
+    appendedAt: time(
+      'Only with `order=newest`: the time of the append, if `timestamp` is another.',
+    ).optional(),
     key: z.string().optional(),
     keyBase64: z.string().optional().describe('Replaces `key` if the key is not UTF-8.'),
     value: z.unknown().optional().describe('The value, if it was produced as JSON.'),

@@ -16,6 +16,7 @@ export interface EventJson {
 export interface FeedRequest {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
+  readonly pattern?: string | undefined
   readonly after?: string | undefined
   readonly slot?: number | undefined
 }

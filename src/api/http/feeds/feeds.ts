@@ -4,12 +4,14 @@ import { time } from '../api/schemas.ts'
 import { CLUSTER_FEED } from './cluster-feed.ts'
 import type { FeedDefinition } from './feed.ts'
 import { PAXOS_FEED } from './paxos-feed.ts'
+import { TOPICS_FEED } from './topics-feed.ts'
 
 /** All feeds, by their name in a `watch` frame. */
-export const FEEDS = { cluster: CLUSTER_FEED, paxos: PAXOS_FEED } as const satisfies Record<
-  string,
-  FeedDefinition
->
+export const FEEDS = {
+  cluster: CLUSTER_FEED,
+  paxos: PAXOS_FEED,
+  topics: TOPICS_FEED,
+} as const satisfies Record<string, FeedDefinition>
 
 export type FeedName = keyof typeof FEEDS
 

@@ -33,10 +33,13 @@ export function batchLines(topicName: string, partition: number, batch: Committe
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
   return batch.records.map((record, index) => {
-    const atMs = batch.appendedAtMsOf(index)
-    const time = record.timestampMs === atMs ? '' : `,"appendedAt":"${timeText(atMs)}"`
+    const time = appendedAtMember(record, batch.appendedAtMsOf(index))
     return lineOf(prefix, record, sizeMembers(record) + time + headerListMember(record))
   })
+}
+
+export function appendedAtMember({ timestampMs }: StoredRecord, atMs = timestampMs): string {
+  return atMs === timestampMs ? '' : `,"appendedAt":"${timeText(atMs)}"`
 }
 
 /** A line of `batchHeads` for a record of a group, without `appendedAt` and `headerList`. */

@@ -43,7 +43,7 @@ import {
   valueHeaderShape,
 } from '../api/responses.ts'
 import { pageSchema, topicPageSchema } from '../api/schemas.ts'
-import { recordJson } from '../records/record-json.ts'
+import { appendedAtMember, recordJson } from '../records/record-json.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import type { Exchange } from '../server/context.ts'
 import { mayRunAsCode } from '../server/cors.ts'
@@ -298,7 +298,8 @@ function pageRequest(
     waitMs: wait,
     left: wait === 0 ? undefined : disconnectSignal(outgoing),
     freshnessOf: freshnessOf(query, headers),
-    encode: (partition, record) => recordJson(topicName, partition, record),
+    encode: (partition, record, appendedAtMs) =>
+      recordJson(topicName, partition, record, appendedAtMember(record, appendedAtMs)),
   }
 }
 

@@ -114,7 +114,9 @@ export async function readNewestPage<Item extends Encoded>(
         continue
       }
       const lane = newestOf(lanes)
-      if (lane === undefined || !page.add(request.encode(lane.partition, lane.waiting.at(-1)!.record))) break
+      if (lane === undefined) break
+      const { record, appendedAtMs } = lane.waiting.at(-1)!
+      if (!page.add(request.encode(lane.partition, record, appendedAtMs))) break
       lane.waiting.pop()
     }
   } finally {

@@ -36,7 +36,8 @@ export interface PageRequest<Item extends Encoded> extends PageBounds {
   /** Aborts when the client has gone. It is needed only for a wait. */
   readonly left: AbortSignal | undefined
   readonly freshnessOf: FreshnessOf
-  readonly encode: (partition: number, record: StoredRecord) => Item
+  /** A page that is ordered by the time of the append also passes that time. */
+  readonly encode: (partition: number, record: StoredRecord, appendedAtMs?: number) => Item
 }
 
 export interface TopicPage<Item> {

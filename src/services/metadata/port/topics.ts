@@ -17,6 +17,8 @@ export interface Topics {
   /** Calls the listener with the topic now, and after each change of its settings or partition count. The result ends that. */
   watch(name: string, listener: (topic: Topic) => void): () => void
   list(query: TopicQuery): readonly Topic[]
+  /** It grows whenever a list may have gained or lost a topic. */
+  changeCount(): number
   /** An existing topic with a similar name. */
   suggest(name: string, isVisible: (name: string) => boolean): string | undefined
   /** Errors: 'topic-config-differs' {differences}, 'not-enough-brokers', 'invalid-config'. */

@@ -122,7 +122,10 @@ function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof LINES_O
   const elements = parts.map((part, index) => (index === last ? part.subarray(0, -1) : part))
   const { sid, epoch, cursor } = head
   const before = `{"type":"records","sid":${JSON.stringify(sid)},"epoch":${epoch},"records":[`
-  return [Buffer.from(before), ...elements, Buffer.from(`],"cursor":"${cursor}"}`)]
+  const { partition, nextOffset, batches } = chunk
+  const hasGap = batches.length === 0 || batches[batches.length - 1]!.endOffset < nextOffset
+  const position = hasGap ? `"position":{"partition":${partition},"nextOffset":${nextOffset}},` : ''
+  return [Buffer.from(before), ...elements, Buffer.from(`],${position}"cursor":"${cursor}"}`)]
 }
 
 /** The `records` frame of a group subscription. */

@@ -17,6 +17,7 @@ import {
 } from '../../api/schemas.ts'
 import { afterSchema, feedEventSchema, FEEDS, type FeedName } from '../../feeds/feeds.ts'
 import { slotSchema } from '../../feeds/paxos-feed.ts'
+import { topicPatternSchema } from '../../feeds/topics-feed.ts'
 import { id, sid } from './frame-ids.ts'
 import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-frames.ts'
 
@@ -38,11 +39,10 @@ const credit = z
     bytes: count('Bytes of their keys and values.'),
   })
   .openapi('SessionCredit')
-const positions = z.array(
-  z
-    .strictObject({ partition: partitionNumber, nextOffset: count('The offset of the next record.') })
-    .openapi('SessionPosition'),
-)
+const position = z
+  .strictObject({ partition: partitionNumber, nextOffset: count('The offset of the next record.') })
+  .openapi('SessionPosition')
+const positions = z.array(position)
 
 const subscribe = z
   .strictObject({
@@ -147,13 +147,15 @@ const records = z
     records: z.array(
       sentRecord.openapi('SessionRecord', { description: 'A record. In a group, it has an `attempt`.' }),
     ),
+    position: position.optional(),
     cursor,
     ...GROUP_FIELDS.records,
   })
   .openapi('RecordsFrame', {
     description:
       'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. ' +
-      'A frame without records moves the cursor over a gap, or over records that do not match.',
+      'A frame without records moves the cursor over a gap, or over records that do not match. ' +
+      'If the frame ends with such a range, `position` says where that ends.',
   })
 const produced = z
   .strictObject({ type: z.literal('produced'), id, results: z.array(receiptSchema) })
@@ -264,6 +266,7 @@ const watch = z
     topic: topicNameSchema.optional(),
     partition: partitionNumber.optional(),
     slot: slotSchema,
+    pattern: topicPatternSchema,
     after: afterSchema.describe('The `cursor` of an earlier `events` frame, to continue after it.'),
   })
   .openapi('WatchFrame', {
@@ -281,7 +284,9 @@ const events = z
     cursor: z
       .string()
       .optional()
-      .describe('The position after these events. Omitted if more follow at once, and by the `paxos` feed.'),
+      .describe(
+        'The position after these events. Omitted if more follow at once, and by the feeds `paxos` and `topics`.',
+      ),
   })
   .openapi('EventsFrame', {
     description: 'Events of a feed. The first such frame has the `id` of the `watch` frame.',

@@ -1,0 +1,39 @@
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../../base/errors.ts'
+import { followPattern, PATTERN_TOPICS_MAX } from '../../service/read/topic-pattern.ts'
+import { time } from '../api/schemas.ts'
+import { timeText } from '../records/timestamp.ts'
+import type { FeedDefinition } from './feed.ts'
+
+export const topicPatternSchema = z.string().max(250).optional().openapi({
+  description: 'For the feed `topics`: a name, or a prefix and `*`, as in a grant.',
+  example: 'orders-*',
+})
+
+const topicsEvent = z
+  .strictObject({
+    type: z.literal('topics'),
+    time: time('When the broker made the list.'),
+    topics: z.array(z.string()).describe(`Their names, in order. At most ${PATTERN_TOPICS_MAX}.`),
+  })
+  .describe(
+    'All topics that match the pattern and that the caller may read. It is the first event, and is sent again whenever ' +
+      'the list changes.',
+  )
+
+export const TOPICS_FEED: FeedDefinition = {
+  // It names only topics that the caller may read.
+  rule: 'anyone',
+  schemas: { TopicsEvent: topicsEvent },
+  async *open(caller, { pattern }, signal) {
+    if (pattern === undefined)
+      throw new SynodError('invalid-field', 'The feed `topics` needs a `pattern`.', {
+        hint: 'Add one, such as "pattern":"orders-*".',
+      })
+    for await (const topics of followPattern(caller, pattern, signal)) {
+      const event = { type: 'topics', time: timeText(Date.now()), topics }
+      yield { events: [event] }
+    }
+  },
+}
