@@ -75,14 +75,15 @@ func (f *feed) poll(ctx context.Context, deadline time.Time) []sizedRecord {
 	return f.take(frame)
 }
 
-// advance moves positions past the record. It fails rather than pass on a gap, or a repeated or undecodable record.
+// advance moves positions past the record. It fails rather than pass on a repeated or undecodable record.
+// Offsets can have gaps.
 func (f *feed) advance(next sizedRecord) error {
 	partition, offset := next.record.Partition, next.record.Offset
 	if next.err != nil {
 		return undecodable(partition, offset, next.err)
 	}
-	if expected, isKnown := f.positions[partition]; isKnown && offset != expected {
-		return fmt.Errorf("expected record %d of partition %d, got %d", expected, partition, offset)
+	if expected, isKnown := f.positions[partition]; isKnown && offset < expected {
+		return fmt.Errorf("expected record %d or later of partition %d, got %d", expected, partition, offset)
 	}
 	f.positions[partition] = offset + 1
 	return nil

@@ -29,7 +29,7 @@ const (
 type Record struct {
 	Topic     string
 	Partition int
-	// Offset is dense within the partition, from 0.
+	// Offset grows within the partition. Compaction and erasure leave gaps.
 	Offset    int64
 	Timestamp time.Time
 	// Key is nil if there is none. Like a header value, it may hold any bytes.

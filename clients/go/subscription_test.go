@@ -17,7 +17,7 @@ import (
 
 const today = "2026-01-31T12:00:00Z"
 
-// recording starts a broker that sends each subscription one record per given time.
+// recording starts a broker that sends each subscription one record per given time, at the offsets 0, 2, 4 and so on.
 func recording(t *testing.T, timestamps ...string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(writer http.ResponseWriter, request *http.Request) {
@@ -30,8 +30,8 @@ func recording(t *testing.T, timestamps ...string) string {
 			return
 		}
 		records := []map[string]any{}
-		for offset, timestamp := range timestamps {
-			record := map[string]any{"topic": "t", "partition": 0, "offset": offset, "timestamp": timestamp}
+		for index, timestamp := range timestamps {
+			record := map[string]any{"topic": "t", "partition": 0, "offset": 2 * index, "timestamp": timestamp}
 			records = append(records, record)
 		}
 		frame, _ := encodeFrame(map[string]any{"type": "records", "cursor": "c", "records": records})
@@ -74,6 +74,16 @@ func TestASubscriptionThatNeverBeganHasThePositionsThatItWasGiven(t *testing.T) 
 	}
 }
 
+func TestASubscriptionReadsAcrossAGap(t *testing.T) {
+	subscription := clientOf(t, recording(t, today, today)).Subscribe("t", SubscribeOptions{})
+	defer subscription.Close()
+	for _, offset := range []int64{0, 2} {
+		if record, err := subscription.Next(t.Context()); err != nil || record.Offset != offset {
+			t.Fatal(record, err)
+		}
+	}
+}
+
 func TestCreditMayBeForAnyNumberOfRecords(t *testing.T) {
 	subscription := clientOf(t, recording(t, today)).Subscribe("t", SubscribeOptions{Credit: Credit{Records: math.MaxInt}})
 	defer subscription.Close()
@@ -91,7 +101,7 @@ func TestASubscriptionEndsWithThePlaceOfARecordThatGoDoesNotTake(t *testing.T) {
 	if _, err := subscription.Next(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := subscription.Next(ctx); err == nil || !strings.Contains(err.Error(), "record 1 of partition 0") {
+	if _, err := subscription.Next(ctx); err == nil || !strings.Contains(err.Error(), "record 2 of partition 0") {
 		t.Fatal(err)
 	}
 }

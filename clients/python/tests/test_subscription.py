@@ -4,7 +4,7 @@ import asyncio
 from contextlib import suppress
 from unittest import IsolatedAsyncioTestCase
 
-from fake_broker import broker, text_record
+from fake_broker import broker, frame, text_record
 from websockets.asyncio.server import ServerConnection
 from websockets.http11 import Request
 
@@ -25,6 +25,22 @@ class SubscriptionTest(IsolatedAsyncioTestCase):
         async with broker(session) as url, SynodClient(url) as client, client.subscribe("t") as records:
             async with asyncio.timeout(SOON):
                 self.assertEqual((await anext(records)).value, "first")
+
+    async def test_reads_across_gaps_and_frames_without_records(self) -> None:
+        async def session(socket: ServerConnection) -> None:
+            await socket.send(frame({"type": "records", "records": [], "cursor": "before"}))
+            await socket.send(text_record(3, "first"))
+            await socket.send(text_record(7, "second"))
+            await socket.wait_closed()
+
+        async with (
+            broker(session) as url,
+            SynodClient(url) as client,
+            client.subscribe_batches("t", limit=1, wait=0) as batches,
+            asyncio.timeout(SOON),
+        ):
+            for offset in (3, 7):
+                self.assertEqual([each.offset for each in (await anext(batches)).records], [offset])
 
     async def test_ends_with_the_place_of_a_record_that_python_does_not_take(self) -> None:
         async def session(socket: ServerConnection) -> None:

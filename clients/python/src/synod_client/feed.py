@@ -67,11 +67,11 @@ class Feed:
         return None
 
     def advance(self, record: Record) -> None:
-        """Moves `positions` past the record. Raises rather than pass on a gap or a repeated record."""
+        """Moves `positions` past the record. Raises rather than pass on a repeat. Offsets can have gaps."""
         expected = self.positions.get(record.partition, record.offset)
-        if record.offset != expected:
+        if record.offset < expected:
             raise SynodError(
-                f"Expected record {expected} of partition {record.partition}, got {record.offset}."
+                f"Expected record {expected} or later of partition {record.partition}, got {record.offset}."
             )
         self.positions[record.partition] = record.offset + 1
 

@@ -17,7 +17,7 @@ class Record:
     topic: str
     partition: int
     offset: int
-    """Dense within the partition, from 0."""
+    """It grows within the partition. Compaction and erasure leave gaps."""
     timestamp: datetime
     form: Form | None
     """None: a tombstone, which has no value."""

@@ -88,7 +88,8 @@ class BatchSubscription(_FeedReader):
     async def _collect(self) -> None:
         """Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch."""
         feed = self._feed
-        if not self._pending:
+        # A frame without records only moves the cursor.
+        while not self._pending:
             self._add(await feed.next())
             self._deadline = time.monotonic() + self._wait
         while len(self._pending) < feed.credit.records and self._size < feed.credit.bytes:

@@ -72,12 +72,13 @@ final class Feed {
     return cursor;
   }
 
-  /** Moves the positions past the record. Throws rather than pass on a gap or a repeated record. */
+  /** Moves the positions past the record. Throws rather than pass on a repeated record. Offsets can have gaps. */
   void advance(SynodRecord record) {
     long expected = positions.getOrDefault(record.partition(), record.offset());
-    if (expected != record.offset()) {
+    if (record.offset() < expected) {
       throw new SynodException(
-          "Expected record " + expected + " of partition " + record.partition() + ", got " + record.offset() + ".", null);
+          "Expected record " + expected + " or later of partition " + record.partition() + ", got " + record.offset() + ".",
+          null);
     }
     positions.put(record.partition(), record.offset() + 1);
   }

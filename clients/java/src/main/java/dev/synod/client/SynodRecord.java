@@ -12,7 +12,7 @@ import java.util.Map;
 
 /**
  * A stored record.
- * @param offset consecutive within the partition, from 0
+ * @param offset grows within the partition; compaction and erasure leave gaps
  * @param key null if there is none, or if it is not UTF-8
  * @param keyBytes null if there is no key
  * @param headers the headers whose values are UTF-8
