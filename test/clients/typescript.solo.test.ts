@@ -49,7 +49,7 @@ interface Reading {
 }
 
 /** Reads in the background until the test ends; `ended` resolves with the error, if one ended it. */
-function read(t: TestContext, options: SubscribeOptions): Reading {
+function read(t: TestContext, options: Omit<SubscribeOptions, 'key'>): Reading {
   const abort = new AbortController()
   const seen: SynodRecord[] = []
   const opened: string[] = []

@@ -1,5 +1,7 @@
 import { Access, type AccessOptions } from './access.ts'
-import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
+import { Brokers, type BrokerRequest } from './brokers.ts'
+import { call, CALL_MS, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
+import { erase } from './erase.ts'
 import { base64Of } from './frames.ts'
 import {
   consume,
@@ -30,18 +32,14 @@ import type {
   TokenSpec,
   TopicSpec,
 } from './options.ts'
+import { subscribeBatches, subscribeRecords } from './pattern.ts'
 import { Reachability } from './reachability.ts'
-import {
-  placesOf,
-  type Receipt,
-  type RecordBatch,
-  type RecordInput,
-  type RecordLine,
-  type RecordPage,
-  type SynodRecord,
-} from './records.ts'
+import type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
+import { selectionFields, type RecordKey } from './selection.ts'
 import { streamLines, streamRecords } from './stream.ts'
-import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } from './subscribe.ts'
+import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
+import { Table, type TableOptions } from './table.ts'
+import { Values } from './values.ts'
 
 export type { AccessOptions } from './access.ts'
 export type { Credit, Failure, GroupMode } from './frames.ts'
@@ -60,9 +58,12 @@ export type * from './options.ts'
 export { NoResponse, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
+export type { RecordKey, Selection } from './selection.ts'
+export type { Table, TableOptions } from './table.ts'
+export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type BatchOptions = Omit<EachBatchOptions, 'access'>
-export type SubscribeOptions = Omit<EachRecordOptions, 'access'>
+export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'credit'>
+export type SubscribeOptions = Omit<EachRecordOptions, 'access' | 'sockets'>
 
 /** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. */
 export interface SynodClient {
@@ -104,6 +105,7 @@ export interface SynodClient {
   /**
    * Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Throws SynodProblem
    * if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the request is invalid.
+   * A pattern such as `orders-*` follows all matching topics as they come and go, and reads new ones from their beginning.
    */
   subscribe(
     topic: string,
@@ -130,6 +132,15 @@ export interface SynodClient {
   consumeBatches(topic: string, options: ConsumeBatchesOptions): AsyncGenerator<GroupBatch, void, void>
   /** Like `work`, for batches. The handler's return or error counts for the records without an outcome of their own. */
   workBatch(topic: string, options: WorkBatchOptions, handler: Handler<GroupBatch>): Promise<void>
+  /** Gets, puts, deletes and lists the latest values of a topic's keys. */
+  values(topic: string): Values
+  /** Loads the latest record of each key, and keeps them current until the table is closed. */
+  table(topic: string, options?: TableOptions): Promise<Table>
+  /**
+   * Erases all records of these keys from all disks, and resolves when that is done. It waits for brokers that are down, so only
+   * `signal` limits the whole call. The erasure goes on if the call ends early.
+   */
+  erase(topic: string, keys: readonly RecordKey[], options?: CallOptions): Promise<void>
   /** Creates a short-lived token from the client's key, for a browser or an end user. */
   createToken(spec?: TokenSpec, options?: CallOptions): Promise<Token>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
@@ -141,7 +152,6 @@ export interface SynodClient {
   readonly send: (request: Request, options?: SendOptions) => Promise<Response>
 }
 
-const CALL_MS = 30_000
 const JSON_HEADERS = { 'content-type': 'application/json' }
 
 /** `urls`: of any brokers of the cluster, like http://localhost:8080. */
@@ -160,12 +170,18 @@ export function createSynodClient(
     },
     ...writingCalls(brokers),
     ...readingCalls(brokers),
-    subscribe: (topic, more = {}) => eachRecord(linked(topic, more), reachability),
-    subscribeBatches: (topic, more = {}) => eachBatch(linked(topic, more), reachability),
+    subscribe: (topic, more = {}) => subscribeRecords(linked(topic, more), reachability),
+    subscribeBatches: (topic, more = {}) => subscribeBatches(linked(topic, more), reachability),
     consume: (topic, more) => consume(linked(topic, more), reachability),
     work: (topic, more, handler) => work(linked(topic, more), reachability, handler),
     consumeBatches: (topic, more) => consumeBatches(linked(topic, more), reachability),
     workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, handler),
+    values: (topic) => new Values(brokers, topic),
+    table(topic, more = {}) {
+      const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
+      return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
+    },
+    erase: (topic, keys, more = {}) => erase(brokers, topic, keys, more),
     async send(request, more = {}) {
       const { method, headers, signal } = request
       const isKeyed = headers.has('idempotency-key') || headers.has('producer-id')
@@ -180,19 +196,6 @@ export function createSynodClient(
       return call(brokers, sent, { ...more, signal: more.signal ?? signal }, isRepeatable)
     },
   }
-}
-
-function call(
-  brokers: Brokers,
-  request: Pick<BrokerRequest, 'method' | 'path' | 'headers' | 'body'>,
-  { timeoutMs = CALL_MS + waitMsOf(request.path), triesMax, tryMs, shouldRetry, signal }: CallOptions,
-  isRepeatable = true,
-): Promise<Response> {
-  return brokers.request({ ...request, isRepeatable, timeoutMs, triesMax, tryMs, shouldRetry, signal })
-}
-
-async function callJson<Body>(...request: Parameters<typeof call>): Promise<Body> {
-  return (await (await call(...request)).json()) as Body
 }
 
 /** Each of these requests is safe to repeat. */
@@ -269,7 +272,7 @@ function readingCalls(
 ): Pick<SynodClient, 'readBytes' | 'readPage' | 'stream' | 'streamLines' | 'get'> {
   const lines: SynodClient['streamLines'] = (topic, more = {}) => {
     const { from = 'earliest', partition, follow = false, timeoutMs = CALL_MS } = more
-    const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
+    const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow, ...selectionFields(more) })}`
     return streamLines(brokers, { ...more, path, headers: readHeaders(more), timeoutMs })
   }
   return {
@@ -279,9 +282,9 @@ function readingCalls(
       return new Uint8Array(await response.arrayBuffer())
     },
     async readPage(topic, more = {}) {
-      const { from, cursor, limit, waitMs } = more
+      const { from, cursor, limit, order, waitMs } = more
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
-      const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, wait })}`
+      const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, order, wait, ...selectionFields(more) })}`
       return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
     },
     stream: (topic, more = {}) => streamRecords(lines(topic, more), more.signal),
@@ -290,25 +293,14 @@ function readingCalls(
   }
 }
 
-/** `SynodClient.subscribe` without a client. */
+/** `SynodClient.subscribe` without a client. Here, `key` is the credential, so selecting by key needs a client. */
 export function subscribe(
-  options: SubscribeOptions & AccessOptions & Pick<ClientOptions, 'onWarning'>,
+  options: Omit<SubscribeOptions, 'key'> & AccessOptions & Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<SynodRecord, void, void> {
-  return eachRecord(
-    { ...options, access: new Access(options) },
+  return subscribeRecords(
+    { ...options, key: undefined, access: new Access(options) },
     new Reachability(options.urls, options.onWarning),
   )
-}
-
-function pathOf(topic: string): string {
-  return `/v1/topics/${encodeURIComponent(topic)}`
-}
-
-function queryOf(parameters: Readonly<Record<string, string | number | boolean | undefined>>): string {
-  const query = new URLSearchParams()
-  for (const [name, value] of Object.entries(parameters))
-    if (value !== undefined) query.set(name, String(value))
-  return query.size === 0 ? '' : `?${query.toString()}`
 }
 
 /** Sends a produce with the headers that make it safe to repeat. */
@@ -320,23 +312,4 @@ function store({ from, idempotencyKey }: ProduceOptions, output: Output): Promis
 
 function produceHeaders({ expectedOffset }: ProduceOptions): Record<string, string> {
   return expectedOffset === undefined ? {} : { 'expected-offset': String(expectedOffset) }
-}
-
-function readHeaders({ readAfter = [] }: ReadOptions): Record<string, string> {
-  return readAfter.length === 0 ? {} : { 'read-after': placesOf(readAfter) }
-}
-
-/** Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names. */
-function recordHeaders({ headers = {} }: ProduceBytesOptions): Record<string, string> {
-  const list = Object.entries(headers).map(
-    ([name, value]) =>
-      `${name}=${base64Of(typeof value === 'string' ? new TextEncoder().encode(value) : value)}`,
-  )
-  return list.length === 0 ? {} : { 'record-headers-base64': list.join(',') }
-}
-
-/** Not crypto.randomUUID, which pages over plain HTTP don't have. */
-function drawKey(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(16))
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }

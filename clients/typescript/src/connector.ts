@@ -2,7 +2,14 @@ import type { Access } from './access.ts'
 import { backoffMs, Brokers, isLimited, pause, retryAfterMsOf } from './brokers.ts'
 import { isExpired, isUnreachable, NoResponse, SynodProblem } from './problem.ts'
 import type { Reachability } from './reachability.ts'
-import { FrameSocket, type SessionEnd, type SocketListener, type WebSocketConstructor } from './socket.ts'
+import type { SharedSockets } from './shared-sockets.ts'
+import {
+  FrameSocket,
+  type Channel,
+  type SessionEnd,
+  type SocketListener,
+  type WebSocketConstructor,
+} from './socket.ts'
 
 export interface ConnectorOptions {
   /** The URLs of some or all brokers, tried in order. */
@@ -14,6 +21,8 @@ export interface ConnectorOptions {
   readonly WebSocket?: WebSocketConstructor | undefined
   readonly fetch?: typeof fetch | undefined
   readonly access: Access
+  /** Without these, the subscription has a socket of its own. */
+  readonly sockets?: SharedSockets | undefined
 }
 
 /** A live broker responds well within this time. */
@@ -41,16 +50,10 @@ export class Connector {
     return this.#brokers.current
   }
 
-  open(listener: SocketListener): FrameSocket {
-    return new FrameSocket(
-      {
-        WebSocket: this.#WebSocket,
-        url: this.url,
-        access: this.#options.access,
-        warn: this.#reachability.warn,
-      },
-      listener,
-    )
+  open(listener: SocketListener): Channel {
+    const { access, sockets } = this.#options
+    const options = { WebSocket: this.#WebSocket, url: this.url, access, warn: this.#reachability.warn }
+    return sockets?.open(options, listener) ?? new FrameSocket(options, listener)
   }
 
   resetBackoff(): void {
@@ -82,8 +85,8 @@ export class Connector {
 
   /** Returns the error of a plain request. Like any request, it replaces an expired token, and fails if that does not help. */
   async #probe(): Promise<unknown> {
-    const path = `/v1/topics/${encodeURIComponent(this.#options.topic)}`
-    const { signal } = this.#options
+    const { topic, signal } = this.#options
+    const path = topic.includes('*') ? '/v1/whoami' : `/v1/topics/${encodeURIComponent(topic)}`
     try {
       await this.#brokers.request({
         method: 'GET',
@@ -95,13 +98,16 @@ export class Connector {
       })
       return undefined
     } catch (error) {
-      return signal?.aborted === true ? undefined : error
+      // A grant for some keys allows the subscription, but not this request.
+      const lacksGrant =
+        error instanceof SynodProblem && error.code === 'forbidden' && 'scope' in error.problem
+      return signal?.aborted === true || lacksGrant ? undefined : error
     }
   }
 }
 
 /** A subscriber retries transient errors indefinitely. */
-function isWorthAnother(error: unknown): boolean {
+export function isWorthAnother(error: unknown): boolean {
   return (
     error instanceof NoResponse ||
     (error instanceof SynodProblem && (error.problem.retryable || error.problem.status >= 500))

@@ -1,9 +1,11 @@
 import { Connector, type ConnectorOptions } from './connector.ts'
 import type { Credit, RecordsFrame, ServerFrame } from './frames.ts'
 import type { Reachability } from './reachability.ts'
-import { RecordSession } from './session.ts'
+import { frameSelection, type Selection } from './selection.ts'
+import { Session } from './session.ts'
+import { SID } from './socket.ts'
 
-export interface FeedOptions extends ConnectorOptions {
+export interface FeedOptions extends ConnectorOptions, Selection {
   /**
    * Where to begin: 'earliest' (the default here), 'latest', '-10', 'time:2026-01-31T12:00:00Z', or the next offset of each
    * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
@@ -15,11 +17,11 @@ export interface FeedOptions extends ConnectorOptions {
   readonly partition?: number | undefined
   /** Pings the broker after this long without a frame. Default: 20 s. */
   readonly silenceMs?: number | undefined
-  /** Called with the URL of its broker whenever a subscription has begun. */
-  readonly onOpen?: ((url: string) => void) | undefined
+  /** Called with the URL of its broker and its position whenever a subscription has begun. With a pattern, only once. */
+  readonly onOpen?: ((url: string, cursor: string) => void) | undefined
 }
 
-const SILENCE_MS = 20_000
+export const SILENCE_MS = 20_000
 
 /** The frames of one subscription, across as many sessions and brokers as it takes. */
 export class Feed {
@@ -28,11 +30,11 @@ export class Feed {
   readonly #reachability: Reachability
   readonly #connector: Connector
   readonly #onAbort = (): void => this.close()
-  /** Next offsets, as far as they are known. */
+  /** The lowest offsets that can come next, as far as they are known. */
   readonly #next = new Map<number, number>()
   /** The position after the last frame returned; the next session starts here. */
   #cursor: string | undefined
-  #session: RecordSession | undefined
+  #session: Session | undefined
 
   constructor(options: FeedOptions, credit: Credit, reachability: Reachability) {
     this.#options = options
@@ -63,7 +65,7 @@ export class Feed {
 
   /** Returns the credit of one consumed record. */
   done(sizeBytes: number): void {
-    this.#session?.done(sizeBytes)
+    this.#session?.done(sizeBytes, this.#credit)
   }
 
   grant(credit: Credit): void {
@@ -75,12 +77,14 @@ export class Feed {
     this.#session?.close()
   }
 
-  /** Throws rather than pass on a gap or a repeated record. */
+  /** Throws rather than pass on a repeated record. Offsets can have gaps. */
   #accept(frame: RecordsFrame): RecordsFrame {
     for (const { partition, offset } of frame.records) {
       const expected = this.#next.get(partition) ?? offset
-      if (offset !== expected)
-        throw new Error(`Expected record ${expected} of partition ${partition}, got ${offset}.`)
+      if (offset < expected)
+        throw new Error(
+          `Expected record ${expected} or a later one of partition ${partition}, got ${offset}.`,
+        )
       this.#next.set(partition, offset + 1)
     }
     this.#cursor = frame.cursor
@@ -88,19 +92,23 @@ export class Feed {
     return frame
   }
 
-  #open(): RecordSession {
+  #open(): Session {
     const { topic, partition, onOpen } = this.#options
-    return new RecordSession({
-      connector: this.#connector,
+    const start = {
+      type: 'subscribe' as const,
+      id: SID,
+      sid: SID,
       topic,
       ...(partition === undefined ? {} : { partitions: [partition] }),
-      start: this.#cursor === undefined ? { from: this.#from() } : { cursor: this.#cursor },
+      ...(this.#cursor === undefined ? { from: this.#from() } : { cursor: this.#cursor }),
+      selection: frameSelection(this.#options),
       credit: this.#credit,
-      onSubscribed: (frame) => {
-        this.#reachability.reached()
-        this.#begin(frame)
-        onOpen?.(this.#connector.url)
-      },
+    }
+    return new Session(this.#connector, start, (frame) => {
+      if (frame.type !== 'subscribed') return
+      this.#reachability.reached()
+      this.#begin(frame)
+      onOpen?.(this.#connector.url, frame.cursor)
     })
   }
 

@@ -70,11 +70,19 @@ export type ClientFrame =
       readonly from?: string | undefined
       readonly cursor?: string
       readonly credit: Credit
+      readonly selection?: object | undefined
+    }
+  | {
+      readonly type: 'watch'
+      readonly id: string
+      readonly sid: string
+      readonly feed: 'topics'
+      readonly pattern: string
     }
   | { readonly type: 'credit'; readonly sid: string; readonly records: number; readonly bytes: number }
   | ({ readonly type: 'ack'; readonly id?: string; readonly sid: string } & Ack)
   | { readonly type: 'release'; readonly sid: string; readonly partitions: readonly Claim[] }
-  | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest: 'released' }
+  | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest?: 'released' }
   | { readonly type: 'pause'; readonly sid: string; readonly partitions: readonly number[] }
   | { readonly type: 'drain'; readonly sid: string }
   | { readonly type: 'auth'; readonly id: string; readonly token: string }
@@ -82,6 +90,7 @@ export type ClientFrame =
 
 export interface RecordsFrame {
   readonly type: 'records'
+  /** Empty if the frame only moves the cursor. */
   readonly records: readonly (SynodRecord & { readonly attempt?: number })[]
   /** The stored bytes of each value. */
   readonly values: readonly (Uint8Array | undefined)[]
@@ -120,8 +129,12 @@ export type ServerFrame =
     }
   | { readonly type: 'heartbeat'; readonly subs: readonly GroupTimes[] }
   | { readonly type: 'reset'; readonly lost: number }
+  | {
+      readonly type: 'events'
+      readonly events: readonly { readonly type: string; readonly topics: readonly string[] }[]
+    }
   | { readonly type: 'goaway' }
-  | { readonly type: 'error'; readonly id?: string; readonly problem: Problem }
+  | { readonly type: 'error'; readonly id?: string; readonly sid?: string; readonly problem: Problem }
   | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'end' }
 
 const LENGTH_BYTES = 4
@@ -167,8 +180,7 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
 interface RecordHead extends SynodRecord {
   readonly form?: 'json' | 'text' | 'bytes'
   readonly size?: number
-  /** Left out of the record, so that it is the same as one that was read over HTTP. */
-  readonly appendedAt?: unknown
+  /** Like `appendedAt`, it is left out of the record, so that it is the same as one that was read over HTTP. */
   readonly headerList?: unknown
 }
 

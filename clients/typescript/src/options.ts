@@ -2,6 +2,7 @@ import type { AccessOptions } from './access.ts'
 import type { GroupRecord } from './groups/lease.ts'
 import type { NoResponse, SynodProblem } from './problem.ts'
 import type { Receipt } from './records.ts'
+import type { Selection } from './selection.ts'
 import type { WebSocketConstructor } from './socket.ts'
 
 export interface ClientOptions extends AccessOptions {
@@ -73,7 +74,9 @@ export interface ReadOptions extends CallOptions {
   readonly readAfter?: readonly Receipt[] | undefined
 }
 
-export interface PageOptions extends ReadOptions {
+export interface PageOptions extends ReadOptions, Selection {
+  /** 'newest' reads backwards, by default from the end. Repeat it, and the selection, with each cursor. */
+  readonly order?: 'oldest' | 'newest' | undefined
   /** Where to begin; the earliest record if neither this nor a cursor is given. */
   readonly from?: string | undefined
   /** Continues after the page that returned this cursor. */
@@ -84,7 +87,7 @@ export interface PageOptions extends ReadOptions {
   readonly waitMs?: number | undefined
 }
 
-export interface StreamOptions extends ReadOptions {
+export interface StreamOptions extends ReadOptions, Selection {
   /** The earliest record if left out. */
   readonly from?: string | undefined
   readonly partition?: number | undefined

@@ -2,10 +2,12 @@
 export interface SynodRecord {
   readonly topic: string
   readonly partition: number
-  /** Dense within the partition, from 0. */
+  /** It grows within the partition. Compaction, erasure and selection leave gaps. */
   readonly offset: number
   /** RFC 3339. */
   readonly timestamp: string
+  /** Only in pages with `order: 'newest'`: the time of the append, if `timestamp` is another. */
+  readonly appendedAt?: string
   readonly key?: string
   /** Replaces `key` if the key is not UTF-8. `keyBytesOf` handles both. */
   readonly keyBase64?: string
@@ -34,6 +36,11 @@ export interface RecordInput {
   /** More headers, with values of any bytes. */
   readonly headersBase64?: Readonly<Record<string, string>>
   readonly partition?: number
+  /**
+   * The call is stored only if the latest record of this key has this offset, or with -1 if the key has no value. Otherwise it
+   * rejects with `key-changed`. All its records must go to one partition, and the topic needs `keyIndex`.
+   */
+  readonly expectedKeyOffset?: number
   /** RFC 3339. Brokers store it but do not use it. */
   readonly timestamp?: string
 }
@@ -52,6 +59,8 @@ export interface Receipt {
 export interface RecordBatch {
   /** At least one, in order within each partition. */
   readonly records: readonly SynodRecord[]
+  /** The stored bytes of each record's value, in which long numbers are exact. A tombstone has none. */
+  readonly rawValues: readonly (Uint8Array | undefined)[]
   /** The position exactly after these records, in all partitions. Pass it as `cursor` to resume. */
   readonly cursor: string
 }
@@ -67,8 +76,10 @@ export interface RecordPage {
   readonly records: readonly SynodRecord[]
   /** Where the next page begins. */
   readonly cursor: string
-  /** There was nothing more to read. */
+  /** There was nothing more to read. Otherwise continue at the cursor, even if this page is empty. */
   readonly upToDate: boolean
+  /** With a selection: how many records the broker looked at. */
+  readonly scanned?: number
 }
 
 /** The bytes of a text or binary value. Undefined for a tombstone and for JSON, which is already parsed. */

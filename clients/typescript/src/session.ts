@@ -1,22 +1,14 @@
 import type { Connector } from './connector.ts'
-import type { Credit, RecordsFrame, ServerFrame } from './frames.ts'
+import type { ClientFrame, Credit, RecordsFrame, ServerFrame } from './frames.ts'
 import { SynodProblem } from './problem.ts'
-import { GREETING_MS, SID, type FrameSocket, type SessionEnd } from './socket.ts'
+import { GREETING_MS, SID, type Channel, type SessionEnd } from './socket.ts'
 
-export interface SessionOptions {
-  readonly connector: Connector
-  readonly topic: string
-  readonly partitions?: readonly number[]
-  readonly start: { readonly from: string } | { readonly cursor: string }
-  readonly credit: Credit
-  /** The broker has resolved the start position. */
-  readonly onSubscribed: (frame: Extract<ServerFrame, { type: 'subscribed' }>) => void
-}
+type StartFrame = Extract<ClientFrame, { type: 'subscribe' | 'watch' }>
 
-/** One WebSocket with one subscription. The credit bounds its buffered records. */
-export class RecordSession {
-  readonly #options: SessionOptions
-  readonly #socket: FrameSocket
+/** One subscription at one broker. The credit bounds its buffered records. */
+export class Session {
+  readonly #start: StartFrame
+  readonly #socket: Channel
   readonly #frames: RecordsFrame[] = []
   /** A frame has arrived since `next` last checked. */
   #isAlive = false
@@ -26,11 +18,15 @@ export class RecordSession {
   #end: SessionEnd | undefined
   #wake: (() => void) | undefined
 
-  constructor(options: SessionOptions) {
-    this.#options = options
-    this.#socket = options.connector.open({
-      onOpen: () => this.#subscribe(),
-      onFrame: (frame) => this.#on(frame),
+  /** `onFrame` sees each frame as it arrives. */
+  constructor(connector: Connector, start: StartFrame, onFrame: (frame: ServerFrame) => void) {
+    this.#start = start
+    this.#socket = connector.open({
+      onOpen: () => this.#socket.send(start),
+      onFrame: (frame) => {
+        onFrame(frame)
+        this.#on(frame)
+      },
       onEnd: (end) => {
         this.#end = end
         this.#wake?.()
@@ -68,10 +64,9 @@ export class RecordSession {
   }
 
   /** Returns the credit of a consumed record. Credit is sent once half of it has been consumed. */
-  done(sizeBytes: number): void {
+  done(sizeBytes: number, { records, bytes }: Credit): void {
     this.#takenRecords++
     this.#takenBytes += sizeBytes
-    const { records, bytes } = this.#options.credit
     if (this.#takenRecords * 2 < records && this.#takenBytes * 2 < bytes) return
     this.grant({ records: this.#takenRecords, bytes: this.#takenBytes })
     this.#takenRecords = 0
@@ -81,19 +76,6 @@ export class RecordSession {
   /** Closes the connection and wakes `next`. */
   close(): void {
     this.#socket.close()
-  }
-
-  #subscribe(): void {
-    const { topic, partitions, start, credit } = this.#options
-    this.#socket.send({
-      type: 'subscribe',
-      id: SID,
-      sid: SID,
-      topic,
-      ...(partitions === undefined ? {} : { partitions }),
-      ...start,
-      credit,
-    })
   }
 
   #somethingComes(timeoutMs: number): Promise<void> {
@@ -114,9 +96,11 @@ export class RecordSession {
 
   #on(frame: ServerFrame): void {
     this.#isAlive = true
+    // Frames without records cost no credit, so only the last of a run is kept.
+    if (frame.type === 'records' && this.#frames.at(-1)?.records.length === 0) this.#frames.pop()
     if (frame.type === 'records') this.#frames.push(frame)
-    else if (frame.type === 'subscribed') this.#options.onSubscribed(frame)
-    else if (frame.type === 'reset') this.#socket.fail(trimmed(this.#options.topic, frame.lost))
+    else if (frame.type === 'reset' && 'topic' in this.#start)
+      this.#socket.fail(trimmed(this.#start.topic, frame.lost))
     this.#wake?.()
   }
 }

@@ -25,6 +25,8 @@ export type SessionEnd =
 export interface SocketListener {
   onOpen(): void
   onFrame(frame: ServerFrame): void
+  /** Without this, an `error` frame ends the socket. */
+  onError?(frame: Extract<ServerFrame, { type: 'error' }>): void
   /** Called once. No frames follow. */
   onEnd(end: SessionEnd): void
 }
@@ -36,8 +38,12 @@ export interface SocketOptions {
   readonly warn: (message: string) => void
 }
 
-/** Each socket carries one subscription, with this id. */
+/** What one subscription needs of its socket. */
+export type Channel = Pick<FrameSocket, 'hasOpened' | 'send' | 'drop' | 'fail' | 'close'>
+
+/** Each channel carries one subscription, with this id. */
 export const SID = 'a'
+export const AUTH_ID = 'auth'
 /** The id of an `auth` frame that renews the token. If it fails, the session continues until the old token expires. */
 const RENEWAL_ID = 'renewal'
 /** Unlike a normal close, this code lets a consumer keep its leases. A browser cannot just break a connection. */
@@ -76,7 +82,7 @@ export class FrameSocket {
   }
 
   send(frame: ClientFrame): void {
-    if (!this.#hasEnded) this.#socket?.send(encodeFrame(frame))
+    if (this.#hasOpened && !this.#hasEnded) this.#socket?.send(encodeFrame(frame))
   }
 
   /** Closes the socket in order to reconnect. */
@@ -103,7 +109,7 @@ export class FrameSocket {
     socket.binaryType = 'arraybuffer'
     socket.onopen = () => {
       this.#hasOpened = true
-      if (credential !== undefined && !hasHeader) this.send({ type: 'auth', id: 'auth', token: credential })
+      if (credential !== undefined && !hasHeader) this.send({ type: 'auth', id: AUTH_ID, token: credential })
       this.#listener.onOpen()
     }
     socket.onmessage = (event: { readonly data: unknown }) => this.#receive(event.data)
@@ -138,8 +144,9 @@ export class FrameSocket {
       else if (frame.type === 'expiring') this.#renew().catch((error: Error) => this.#warnOfRenewal(error))
       else if (frame.type === 'error' && frame.id === RENEWAL_ID)
         this.#warnOfRenewal(new SynodProblem(frame.problem))
-      else if (frame.type === 'error') this.fail(new SynodProblem(frame.problem))
-      else this.#listener.onFrame(frame)
+      else if (frame.type !== 'error') this.#listener.onFrame(frame)
+      else if (this.#listener.onError === undefined) this.fail(new SynodProblem(frame.problem))
+      else this.#listener.onError(frame)
     } catch {
       // A malformed frame comes from a proxy or a faulty broker.
       this.drop()

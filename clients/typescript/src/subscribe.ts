@@ -4,7 +4,7 @@ import type { Reachability } from './reachability.ts'
 import type { RecordBatch, SynodRecord } from './records.ts'
 
 export interface EachRecordOptions extends FeedOptions {
-  /** The most that is buffered for a slow consumer. Default: 2,000 records and 2 MiB. */
+  /** The most that is buffered for a slow consumer. Default: 2,000 records and 2 MiB; with a pattern, 500 and 256 KiB per topic. */
   readonly credit?: Credit | undefined
 }
 
@@ -13,6 +13,7 @@ export interface EachBatchOptions extends FeedOptions {
   readonly limit?: number | undefined
   /** How long a batch waits for more records after its first. Default: 200 ms. */
   readonly waitMs?: number | undefined
+  readonly credit?: Credit | undefined
 }
 
 const CREDIT: Credit = { records: 2_000, bytes: 2 * 1_024 * 1_024 }
@@ -40,26 +41,29 @@ export async function* eachBatch(
   options: EachBatchOptions,
   reachability: Reachability,
 ): AsyncGenerator<RecordBatch, void, void> {
-  const { limit = 500, waitMs = 200 } = options
+  const { limit = 500, waitMs = 200, credit = CREDIT } = options
   if (!Number.isInteger(limit) || limit < 1)
     throw new RangeError('The limit of a batch must be a positive integer.')
-  const feed = new Feed(options, { ...CREDIT, records: limit }, reachability)
+  const feed = new Feed(options, { ...credit, records: limit }, reachability)
   try {
     for (let frame = await feed.next(); frame !== undefined; frame = await feed.next()) {
+      if (frame.records.length === 0) continue
       const deadlineMs = performance.now() + waitMs
       const records: SynodRecord[] = []
+      const rawValues: (Uint8Array | undefined)[] = []
       let bytes = 0
       let { cursor } = frame
       while (frame !== undefined) {
         for (const record of frame.records) records.push(record)
+        for (const value of frame.values) rawValues.push(value)
         for (const size of frame.sizesBytes) bytes += size
         cursor = frame.cursor
-        if (records.length >= limit || bytes >= CREDIT.bytes) break
+        if (records.length >= limit || bytes >= credit.bytes) break
         frame = await feed.poll(deadlineMs - performance.now())
       }
       if (options.signal?.aborted === true) return
       feed.grant({ records: records.length, bytes })
-      yield { records, cursor }
+      yield { records, rawValues, cursor }
     }
   } finally {
     feed.close()

@@ -1,7 +1,7 @@
 import { Connector, type ConnectorOptions } from '../connector.ts'
 import type { ClientFrame, GroupMode, GroupRequest, GroupTimes, ServerFrame } from '../frames.ts'
 import type { Reachability } from '../reachability.ts'
-import { GREETING_MS, SID, type FrameSocket, type SessionEnd } from '../socket.ts'
+import { GREETING_MS, SID, type Channel, type SessionEnd } from '../socket.ts'
 
 export interface GroupOptions {
   /** The name of the group. It is created on first use. */
@@ -50,7 +50,7 @@ export class Link {
   readonly #listener: LinkListener
   readonly #closed = new AbortController()
   readonly #connector: Connector
-  #socket: FrameSocket | undefined
+  #socket: Channel | undefined
   /** With the id, a reconnect cannot create the group again. */
   #group: GroupRequest
   #isDraining = false

@@ -1,0 +1,42 @@
+import { base64Of } from './frames.ts'
+
+/** A key as text, or as any bytes. */
+export type RecordKey = string | Uint8Array
+
+/** Which records a read returns. The broker leaves out the others, and cursors move past them. */
+export interface Selection {
+  /** One key, or up to 100. */
+  readonly key?: RecordKey | readonly RecordKey[] | undefined
+  readonly keyPrefix?: string | undefined
+  /** Terms that a record must all meet, such as `total>100 -status:paid`. */
+  readonly filter?: string | undefined
+}
+
+interface SelectionFields {
+  readonly key?: readonly string[] | undefined
+  readonly keyBase64?: readonly string[] | undefined
+  readonly keyPrefix?: string | undefined
+  readonly filter?: string | undefined
+}
+
+/** As a query names them. */
+export function selectionFields({ key, keyPrefix, filter }: Selection): SelectionFields {
+  const keys = key === undefined ? [] : [key].flat()
+  // Without a key, the broker would send every record.
+  if (key !== undefined && keys.length === 0) throw new TypeError('The list of keys is empty.')
+  const texts = keys.filter((each) => typeof each === 'string')
+  const binary = keys.filter((each) => typeof each !== 'string').map(base64Of)
+  return {
+    key: texts.length > 0 ? texts : undefined,
+    keyBase64: binary.length > 0 ? binary : undefined,
+    keyPrefix,
+    filter,
+  }
+}
+
+/** As a `subscribe` frame names them. Undefined if there is none, which older brokers need. */
+export function frameSelection(selection: Selection): object | undefined {
+  const { key: keys, keyBase64: keysBase64, keyPrefix, filter } = selectionFields(selection)
+  if ((keys ?? keysBase64 ?? keyPrefix ?? filter) === undefined) return undefined
+  return { keys, keysBase64, keyPrefixes: keyPrefix === undefined ? undefined : [keyPrefix], filter }
+}

@@ -1,0 +1,167 @@
+import type { Brokers } from './brokers.ts'
+import { call, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
+import { base64Of } from './frames.ts'
+import type { CallOptions, ProduceBytesOptions, ProduceOptions, ReadOptions } from './options.ts'
+import { SynodProblem } from './problem.ts'
+import type { Receipt, SynodRecord } from './records.ts'
+import type { RecordKey } from './selection.ts'
+
+/** The latest value of a key. */
+export interface LatestValue {
+  /** Pass it as `ifMatch` to write only if the key has not changed since. */
+  readonly etag: string
+  readonly partition: number
+  /** Pass it as `expectedKeyOffset` of a record, for the same purpose. */
+  readonly offset: number
+  readonly timestamp: string
+  readonly contentType: string
+  /** Exactly as stored. */
+  readonly bytes: Uint8Array
+  /** If the content type is JSON: the parsed value. */
+  readonly value?: unknown
+  /** If the content type is `text/…`. */
+  readonly text?: string
+}
+
+/** JSON, text or bytes. */
+export type NewValue =
+  | { readonly value: unknown }
+  | { readonly text: string }
+  | { readonly bytes: Uint8Array }
+
+export interface ValueReadOptions extends ReadOptions {
+  /** With 'linearizable', the read sees every write that was confirmed before it. Otherwise it may be a moment behind. */
+  readonly consistency?: 'linearizable' | undefined
+}
+
+/** A write whose condition does not hold rejects with the problem `key-changed`, and stores nothing. */
+export interface DeleteOptions extends CallOptions, Pick<ProduceOptions, 'acks' | 'idempotencyKey'> {
+  /** The key must still have the value with this ETag. `*` stands for any value. */
+  readonly ifMatch?: string | undefined
+}
+
+export interface PutOptions extends DeleteOptions, Pick<ProduceBytesOptions, 'contentType' | 'headers'> {
+  /** The key must have no value. */
+  readonly ifAbsent?: boolean | undefined
+}
+
+export interface ListOptions extends ValueReadOptions {
+  readonly keyPrefix?: string | undefined
+}
+
+export interface ValuePage {
+  readonly records: readonly SynodRecord[]
+  /** Where the changes after the whole list begin. */
+  readonly cursor: string
+}
+
+/** The latest value of each key of a topic that has `keyIndex` or is compacted. Retries never write twice. */
+export class Values {
+  readonly #brokers: Brokers
+  readonly #path: string
+
+  constructor(brokers: Brokers, topic: string) {
+    this.#brokers = brokers
+    this.#path = `${pathOf(topic)}/keys`
+  }
+
+  /** Undefined if the key has no value. */
+  async get(key: RecordKey, options: ValueReadOptions = {}): Promise<LatestValue | undefined> {
+    const path = this.#pathOf(key, { consistency: options.consistency })
+    try {
+      return await valueIn(
+        await call(this.#brokers, { method: 'GET', path, headers: readHeaders(options) }, options),
+      )
+    } catch (error) {
+      if (error instanceof SynodProblem && error.code === 'key-not-found') return undefined
+      throw error
+    }
+  }
+
+  /** Resolves once a majority has the value on disk. */
+  async put(
+    key: RecordKey,
+    value: NewValue,
+    options: PutOptions = {},
+  ): Promise<Receipt & { readonly etag: string }> {
+    const [body, contentType] = bodyOf(value)
+    const headers = {
+      ...writeHeaders(options),
+      ...recordHeaders(options),
+      ...(options.ifAbsent === true && { 'if-none-match': '*' }),
+      'content-type': options.contentType ?? contentType,
+    }
+    const path = this.#pathOf(key, { acks: options.acks })
+    const response = await call(this.#brokers, { method: 'PUT', path, headers, body }, options)
+    return { ...((await response.json()) as Receipt), etag: etagIn(response) }
+  }
+
+  /** Stores a tombstone. The key's earlier records stay until they are compacted, trimmed or erased. */
+  async delete(key: RecordKey, options: DeleteOptions = {}): Promise<Receipt> {
+    const path = this.#pathOf(key, { acks: options.acks })
+    return callJson(this.#brokers, { method: 'DELETE', path, headers: writeHeaders(options) }, options)
+  }
+
+  /** Yields the latest record of each key as of the start, in pages. A page may be empty. */
+  async *list(options: ListOptions = {}): AsyncGenerator<ValuePage, void, void> {
+    const { keyPrefix: prefix, consistency } = options
+    let pageToken: string | undefined
+    do {
+      const path = this.#path + queryOf({ prefix, pageToken, consistency, limit: 1_000 })
+      const request = { method: 'GET', path, headers: readHeaders(options) }
+      const { nextPageToken, ...page } = await callJson<ValuePage & { nextPageToken?: string }>(
+        this.#brokers,
+        request,
+        options,
+      )
+      yield page
+      pageToken = nextPageToken
+    } while (pageToken !== undefined)
+  }
+
+  #pathOf(key: RecordKey, query: Readonly<Record<string, string | undefined>>): string {
+    if (key.length === 0) throw new TypeError('The key is empty.')
+    // A URL resolves the segments . and .. even if they are percent-encoded.
+    if (typeof key === 'string' && key !== '.' && key !== '..')
+      return `${this.#path}/${encodeURIComponent(key)}${queryOf(query)}`
+    const base64 = typeof key === 'string' ? btoa(key) : base64Of(key)
+    const segment = base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+    return `${this.#path}/${segment}${queryOf({ ...query, keyEncoding: 'base64url' })}`
+  }
+}
+
+function bodyOf(value: NewValue): readonly [body: string | Uint8Array<ArrayBuffer>, contentType: string] {
+  // Copy, so that retries send the same bytes even if the caller changes its buffer.
+  if ('bytes' in value) return [new Uint8Array(value.bytes), 'application/octet-stream']
+  if ('text' in value) return [value.text, 'text/plain; charset=utf-8']
+  if (value.value === undefined) throw new TypeError('Pass { value }, { text } or { bytes }.')
+  return [JSON.stringify(value.value), 'application/json']
+}
+
+function writeHeaders({ idempotencyKey = drawKey(), ifMatch }: DeleteOptions): Record<string, string> {
+  return { 'idempotency-key': idempotencyKey, ...(ifMatch !== undefined && { 'if-match': ifMatch }) }
+}
+
+/** A proxy that compresses a response marks its ETag as weak. */
+function etagIn({ headers }: Response): string {
+  return headers.get('etag')?.replace(/^W\//, '') ?? ''
+}
+
+async function valueIn(response: Response): Promise<LatestValue> {
+  const header = (name: string): string => response.headers.get(name) ?? ''
+  const bytes = new Uint8Array(await response.arrayBuffer())
+  const contentType = header('content-type')
+  const text = (): string => new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
+  return {
+    etag: etagIn(response),
+    partition: Number(header('record-partition')),
+    offset: Number(header('record-offset')),
+    timestamp: header('record-timestamp'),
+    contentType,
+    bytes,
+    ...(/^[^;]*[/+]json\s*(?:;|$)/i.test(contentType) && {
+      value: JSON.parse(text().trimStart()) as unknown,
+    }),
+    ...(/^text\//i.test(contentType) && { text: text() }),
+  }
+}
