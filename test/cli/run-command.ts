@@ -16,6 +16,7 @@ export function collectOutput(): Collected {
   const notes: string[] = []
   const output: Output = {
     line: (text) => void lines.push(text),
+    bytes: (bytes) => void lines.push(Buffer.from(bytes).toString()),
     note: (text) => void notes.push(text),
     drained: () => Promise.resolve(),
   }

@@ -1,10 +1,13 @@
 // The calls that several commands make. Errors: those of `ClusterClient`.
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import type { RecordLine, SynodRecord } from '../../../clients/typescript/src/client.ts'
+import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { GROUP_STATES } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { dataOf, type ClusterClient } from './cluster-client.ts'
+import { selectionQuery, type SelectionOptions } from './selection.ts'
 
 /** A cluster as one of its brokers sees it. */
 export interface ClusterOverview {
@@ -115,6 +118,28 @@ export async function resolveOffset(
 ): Promise<number> {
   const params = { path, query }
   return (await dataOf(api.GET('/v1/topics/{topic}/partitions/{partition}/offsets', { params }))).offset!
+}
+
+/** A page that was asked for as text. Each of its records comes with its source, in which long numbers are exact. */
+export async function pageWithLines<Page>(
+  call: Promise<{ data?: string }>,
+): Promise<Page & { readonly lines: readonly RecordLine[] }> {
+  const text = await dataOf(call)
+  const page = JSON.parse(text) as Page & { readonly records: readonly SynodRecord[] }
+  const lines = itemSources(memberSources(text).get('records')!)
+  return { ...page, lines: lines.map((line, index) => ({ record: page.records[index]!, line })) }
+}
+
+export function readPartitionPage(
+  { api }: ClusterClient,
+  path: { readonly topic: string; readonly partition: number },
+  range: { readonly from: string; readonly until?: string; readonly limit: number },
+  selection: SelectionOptions | undefined,
+) {
+  const params = { path, query: { ...range, ...selectionQuery(selection) } }
+  return pageWithLines<{ nextOffset: number }>(
+    api.GET('/v1/topics/{topic}/partitions/{partition}/records', { params, parseAs: 'text' }),
+  )
 }
 
 /** Streams are opened by name and offset, which refer to other records after the topic is deleted and created again. */

@@ -70,6 +70,16 @@ export class ClusterClient {
     }
   }
 
+  /** A call of the client library, which must pass on these options. */
+  async call<Result>(send: (client: SynodClient, options: SendOptions) => Promise<Result>): Promise<Result> {
+    const { callOptions, explain } = this.#beginCall()
+    try {
+      return await send(this.#client, callOptions)
+    } catch (error) {
+      throw explain(error)
+    }
+  }
+
   get #client(): SynodClient {
     const { key, tls } = this.credentials
     // Patience reports the failures.

@@ -61,6 +61,10 @@ const COMMANDS: Readonly<
     load: async () => (await light()).addProduce,
   },
   tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
+  value: {
+    summary: 'get, put, delete and list the latest values of record keys',
+    load: async () => (await light()).addValue,
+  },
   work: {
     summary: 'run a command for each record of a consumer group',
     load: async () => (await import('./work.ts')).addWork,

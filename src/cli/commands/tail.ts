@@ -1,20 +1,29 @@
 import type { Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import type { RecordLine } from '../../../clients/typescript/src/client.ts'
+import type { BatchOptions, RecordLine } from '../../../clients/typescript/src/client.ts'
 import { escapeLineSeparators } from '../../base/json-line.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { checkSameTopic, getTopic, resolveOffset } from '../client/calls.ts'
+import { checkSameTopic, getTopic, listTopicNames, resolveOffset } from '../client/calls.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import { explainFailure, isProblemWith } from '../client/errors.ts'
 import { keepTrying } from '../client/patience.ts'
+import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets, parseWhole } from '../process/arguments.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { recordText } from '../process/text.ts'
 import { recordLine } from '../worker/command-input.ts'
-import { memberOption, modeOption, runWorker, type GroupWorkerOptions } from '../worker/group-worker.ts'
+import {
+  memberOption,
+  modeOption,
+  runWorker,
+  sessionClient,
+  type GroupWorkerOptions,
+} from '../worker/group-worker.ts'
 import { WorkerOutput, WorkerStop } from '../worker/worker-output.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
-export interface TailOptions extends ClientOptions {
+export interface TailOptions extends ClientOptions, SelectionOptions {
   readonly from?: string
   readonly partition?: number
   readonly follow: boolean
@@ -23,12 +32,13 @@ export interface TailOptions extends ClientOptions {
   readonly member?: string
 }
 
+type Print = (records: readonly RecordLine[]) => Promise<void>
+
 export function addTail(program: Command, output: Output): void {
   withClientOptions(
-    program
-      .command('tail')
+    withSelectionOptions(program.command('tail'))
       .description('print records as they arrive')
-      .argument('<topic>')
+      .argument('<topic>', "a name, or a pattern such as 'orders-*'")
       .option(
         '--from <position>',
         'earliest, latest, -N (the last N), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
@@ -44,6 +54,14 @@ export function addTail(program: Command, output: Output): void {
     if (group === undefined && (mode ?? member) !== undefined)
       throw new CommandError(EXIT.usage, `${mode === undefined ? '--member' : '--mode'} needs --group.`)
     if (group === undefined) return tail(topic, options, output)
+    if (topic.includes('*') || chosenSelection(options) !== undefined)
+      throw new CommandError(
+        EXIT.usage,
+        '--group cannot be combined with a pattern, --key, --key-prefix or --filter.',
+        {
+          hint: 'A group has one topic, and gets its selection when it is created.',
+        },
+      )
     if (partition !== undefined || !follow)
       throw new CommandError(
         EXIT.usage,
@@ -60,14 +78,30 @@ export function addTail(program: Command, output: Output): void {
 export async function tail(name: string, options: TailOptions, output: Output): Promise<void> {
   const { cluster, follow, partition } = options
   const start = options.from ?? (follow ? 'latest' : 'earliest')
-  const print = async (records: readonly RecordLine[]): Promise<void> => {
-    for (const { line } of records) output.line(options.json === true ? line : recordText(line))
+  const selection = chosenSelection(options)
+  const isPattern = name.includes('*')
+  const print: Print = async (records) => {
+    for (const { record, line } of records)
+      output.line(options.json === true ? line : `${isPattern ? `${record.topic} ` : ''}${recordText(line)}`)
     await output.drained()
   }
+  if (isPattern && !/^[\w.-]*\*$/.test(name))
+    throw new CommandError(EXIT.usage, `'${name}' is not a pattern of topics.`, {
+      hint: "A pattern has one * at its end, such as 'orders-*'.",
+    })
+  const read = { from: start, partition, ...selection }
   if (!follow) {
-    for await (const records of cluster.stream(name, { from: start, partition })) await print(records)
+    for (const topic of isPattern ? await listTopicNames(cluster, name.slice(0, -1)) : [name])
+      try {
+        for await (const records of cluster.stream(topic, read)) await print(records)
+      } catch (error) {
+        // The list also has topics that the caller may only see.
+        if (!isPattern || !isProblemWith(error, 'forbidden', 'topic-not-found')) throw error
+        output.note(`Skipped ${topic}. ${error.message}`)
+      }
     return
   }
+  if (isPattern || selection !== undefined) return subscribe(name, read, cluster, output, print)
   const topic = await getTopic(cluster, name)
   const next = parseOffsets(start) ?? (await startOffsets(topic, start, options))
   // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
@@ -80,6 +114,25 @@ export async function tail(name: string, options: TailOptions, output: Output): 
       onProgress()
     }
   })
+}
+
+/** A session follows many topics, and its cursor moves past the records that do not match. A stream does neither. */
+async function subscribe(
+  name: string,
+  read: Omit<BatchOptions, 'urls' | 'topic'>,
+  cluster: ClusterClient,
+  output: Output,
+  print: Print,
+): Promise<void> {
+  // A subscription would wait forever for a broker at a wrong address.
+  await dataOf(cluster.api.GET('/v1/whoami'))
+  const client = sessionClient(cluster.urls, cluster.credentials, output)
+  try {
+    for await (const { records, rawValues } of client.subscribeBatches(name, { ...read, waitMs: 0 }))
+      await print(records.map((record, index) => ({ record, line: recordLine(record, rawValues[index]) })))
+  } catch (error) {
+    throw explainFailure(error)
+  }
 }
 
 /**
@@ -120,7 +173,7 @@ async function tailGroup(topic: string, options: GroupWorkerOptions): Promise<vo
   stop.listen()
   await runWorker(topic, { ...options, signal: stop.signal }, output, async (records) => {
     for (const record of records) {
-      const line = recordLine(record)
+      const line = recordLine(record, record.rawValue())
       const isWritten = await output.out.write(
         `${escapeLineSeparators(options.json === true ? line : recordText(line))}\n`,
       )

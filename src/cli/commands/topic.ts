@@ -1,6 +1,8 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { isCompacted } from '../../base/topic-settings.ts'
 import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
+import { withSelectionOptions } from '../client/selection.ts'
 import { retrySecondsOption, setting, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
@@ -157,8 +159,12 @@ async function remove(
   output: Output,
 ): Promise<void> {
   if (options.yes !== true) {
-    const count = recordCount(await getTopic(options.cluster, name))
-    const records = count === undefined ? 'records, which cannot be counted now' : countText(count, 'record')
+    const topic = await getTopic(options.cluster, name)
+    const count = recordCount(topic)
+    // Compaction leaves gaps between the offsets.
+    const bound = isCompacted(topic.config) ? ' or fewer' : ''
+    const records =
+      count === undefined ? 'records, which cannot be counted now' : countText(count, 'record') + bound
     const where = await whichCluster(options.cluster)
     throw new CommandError(EXIT.usage, `Deleting ${name} from ${where} permanently removes its ${records}.`, {
       hint: `To confirm, run: synod topic delete ${name} --yes`,
@@ -170,10 +176,12 @@ async function remove(
 
 function addExport(topic: Command, output: Output): void {
   withClientOptions(
-    topic
-      .command('export')
-      .description('write the records of a topic, one JSON object per line')
-      .argument('<name>'),
+    withSelectionOptions(
+      topic
+        .command('export')
+        .description('write the records of a topic, one JSON object per line')
+        .argument('<name>'),
+    ),
   )
     .option(
       '--from <position>',

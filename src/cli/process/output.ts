@@ -15,6 +15,8 @@ export const errorColors = colorsFor(process.stderr)
 export interface Output {
   /** Writes a result to standard output. */
   line(text: string): void
+  /** Writes a result as it is, without a line break. */
+  bytes(bytes: Uint8Array): void
   /** Writes a message for the user to standard error. */
   note(text: string): void
   /** Waits for standard output to drain, so that a slow reader applies backpressure. */
@@ -31,6 +33,7 @@ export function processOutput(isServer: boolean): Output {
   })
   return {
     line: (text) => void process.stdout.write(`${escapeLineSeparators(text)}\n`),
+    bytes: (bytes) => void process.stdout.write(bytes),
     note: (text) => void process.stderr.write(`${text}\n`),
     async drained() {
       if (!process.stdout.writableNeedDrain) return

@@ -1,16 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { checkSameTopic, getTopic, resolveOffset } from '../client/calls.ts'
+import type { RecordLine } from '../../../clients/typescript/src/client.ts'
+import { checkSameTopic, getTopic, readPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { keepTrying } from '../client/patience.ts'
+import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
 import { countText } from '../process/text.ts'
 
-export interface ExportOptions {
+export interface ExportOptions extends SelectionOptions {
   readonly cluster: ClusterClient
   readonly json?: boolean
   readonly from: string
@@ -37,15 +39,16 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
       `${path} is an export of another topic, not of the current ${name}.`,
       { hint: 'Export into a new file.' },
     )
-  const ranges = saved?.ranges ?? (await resolveRanges(topic, { ...options, cluster }))
+  const selection = saved === undefined ? chosenSelection(options) : saved.selection
+  const ranges = saved?.ranges ?? (await resolveRanges(topic, selection, { ...options, cluster }))
   let file: ExportFile | undefined
   if (path !== undefined)
     file =
       saved === undefined
-        ? await ExportFile.create(path, { topic: name, topicId: topic.id, ranges, bytes: 0 })
+        ? await ExportFile.create(path, { topic: name, topicId: topic.id, selection, ranges, bytes: 0 })
         : await ExportFile.resume(path, saved)
   try {
-    const recordCount = await copy(name, ranges, file, options, output)
+    const recordCount = await copy({ topic: name, selection, ranges }, file, options, output)
     await checkSameTopic(cluster, topic, 'The output may mix records of both topics. Export again.')
     if (file === undefined) return
     await file.finish()
@@ -60,8 +63,22 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
 }
 
 /** Resolves both ends to offsets first, so that records appended later are not exported. */
-async function resolveRanges(topic: Schemas['Topic'], options: ExportOptions): Promise<ExportRange[]> {
+async function resolveRanges(
+  topic: Schemas['Topic'],
+  selection: SelectionOptions | undefined,
+  options: ExportOptions,
+): Promise<ExportRange[]> {
   const offsetOf = async (partition: number, position: string, ifUnlisted: string): Promise<number> => {
+    if (selection !== undefined && /^-\d/.test(position)) {
+      // These are the last records that match.
+      const page = await readPartitionPage(
+        options.cluster,
+        { topic: topic.name, partition },
+        { from: position, limit: 1 },
+        selection,
+      )
+      return page.lines[0]?.record.offset ?? page.nextOffset
+    }
     const listed = parseOffsets(position)
     const at = listed === undefined ? position : ifUnlisted
     const query = { at, linearizable: options.local === true ? 'false' : 'true' } as const
@@ -79,8 +96,7 @@ async function resolveRanges(topic: Schemas['Topic'], options: ExportOptions): P
 
 /** Writes one partition after another, resuming streams that break or end early. Returns the number of records. */
 async function copy(
-  name: string,
-  ranges: readonly ExportRange[],
+  { topic, selection, ranges }: Pick<ExportProgress, 'topic' | 'selection' | 'ranges'>,
   file: ExportFile | undefined,
   options: ExportOptions,
   output: Output,
@@ -88,28 +104,19 @@ async function copy(
   const total = ranges.reduce((sum, { nextOffset, untilOffset }) => sum + untilOffset - nextOffset, 0)
   const bar = file === undefined && process.stdout.isTTY ? undefined : recordProgressBar(total)
   let recordCount = 0
+  let offsetCount = 0
   const copyRange = async (range: ExportRange, onProgress: () => void): Promise<void> => {
-    const { partition, untilOffset } = range
-    if (range.nextOffset >= untilOffset) return
-    for await (const records of options.cluster.stream(name, { from: String(range.nextOffset), partition })) {
-      const lines = records
-        .slice(0, untilOffset - range.nextOffset)
-        .map(({ record: { offset }, line }, index) => {
-          if (offset === range.nextOffset + index) return line
-          throw new CommandError(EXIT.internal, `Expected offset ${range.nextOffset + index}, got ${offset}.`)
-        })
+    for await (const part of partsOf(options.cluster, topic, selection, range)) {
+      const lines = part.lines.map(({ line }) => line)
       if (file === undefined) for (const line of lines) output.line(line)
       await (file?.write(lines) ?? output.drained())
-      range.nextOffset += lines.length
+      offsetCount += part.nextOffset - range.nextOffset
+      range.nextOffset = part.nextOffset
       recordCount += lines.length
-      bar?.update(recordCount, { recordCount })
+      bar?.update(offsetCount, { recordCount })
       if (file?.isCheckpointDue === true) await file.checkpoint(ranges)
-      if (range.nextOffset >= untilOffset) return
       onProgress()
     }
-    throw new CommandError(EXIT.tryAgain, `Partition ${partition} of ${name} ends at ${range.nextOffset}.`, {
-      hint: `This broker has not caught up to offset ${untilOffset}. Try another broker with --url.`,
-    })
   }
   try {
     for (const range of ranges)
@@ -122,6 +129,40 @@ async function copy(
     throw error
   } finally {
     bar?.stop()
+  }
+}
+
+/**
+ * Yields the records of a range, each time with the offset up to which it has been read. A stream is faster than pages, but it does
+ * not say how far it has looked. So pages read a selection, and whatever a stream has left: a gap at the end, or records that the
+ * broker lacks. Errors: `tryAgain` if the broker has not caught up.
+ */
+async function* partsOf(
+  cluster: ClusterClient,
+  topic: string,
+  selection: SelectionOptions | undefined,
+  { partition, nextOffset, untilOffset }: ExportRange,
+): AsyncGenerator<{ readonly lines: readonly RecordLine[]; readonly nextOffset: number }> {
+  if (selection === undefined && nextOffset < untilOffset)
+    for await (const lines of cluster.stream(topic, { from: String(nextOffset), partition })) {
+      if (lines[0]!.record.offset < nextOffset)
+        throw new CommandError(
+          EXIT.internal,
+          `Expected offset ${nextOffset} or later, got ${lines[0]!.record.offset}.`,
+        )
+      nextOffset = Math.min(untilOffset, lines.at(-1)!.record.offset + 1)
+      yield { lines: lines.filter(({ record }) => record.offset < untilOffset), nextOffset }
+      if (nextOffset === untilOffset) return
+    }
+  while (nextOffset < untilOffset) {
+    const range = { from: String(nextOffset), until: String(untilOffset), limit: 1_000 }
+    const page = await readPartitionPage(cluster, { topic, partition }, range, selection)
+    if (page.nextOffset <= nextOffset)
+      throw new CommandError(EXIT.tryAgain, `Partition ${partition} of ${topic} ends at ${nextOffset}.`, {
+        hint: `This broker has not caught up to offset ${untilOffset}. Try another broker with --url.`,
+      })
+    nextOffset = page.nextOffset
+    yield page
   }
 }
 
@@ -138,6 +179,7 @@ interface ExportProgress {
   readonly topic: string
   /** Distinguishes a re-created topic with the same name. */
   readonly topicId: string
+  readonly selection: SelectionOptions | undefined
   readonly ranges: readonly ExportRange[]
   /** The file size at the checkpoint. Resuming truncates the file to this size. */
   readonly bytes: number
@@ -214,7 +256,7 @@ class ExportFile {
   }
 
   async write(lines: readonly string[]): Promise<void> {
-    const bytes = Buffer.from(`${lines.join('\n')}\n`)
+    const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(''))
     // A write may be partial.
     for (let at = 0; at < bytes.length;) {
       const { bytesWritten } = await this.#handle.write(bytes, at, bytes.length - at, this.#bytes + at)

@@ -1,4 +1,9 @@
-import { keyBytesOf, type GroupBatch, type GroupRecord } from '../../../clients/typescript/src/client.ts'
+import {
+  keyBytesOf,
+  type GroupBatch,
+  type GroupRecord,
+  type SynodRecord,
+} from '../../../clients/typescript/src/client.ts'
 import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
 export interface CommandInput {
@@ -39,7 +44,9 @@ export function recordInput(record: GroupRecord): CommandInput {
 }
 
 export function batchInput(records: GroupBatch): CommandInput {
-  const lines = records.map((record) => `{"id":"${recordId(record)}",${recordLine(record).slice(1)}\n`)
+  const lines = records.map(
+    (record) => `{"id":"${recordId(record)}",${recordLine(record, record.rawValue()).slice(1)}\n`,
+  )
   return {
     variables: topicVariables(records[0] as GroupRecord),
     input: escapeLineSeparators(lines.join('')),
@@ -47,10 +54,10 @@ export function batchInput(records: GroupBatch): CommandInput {
 }
 
 /** Uses the source of a JSON value, because parsing has rounded its long numbers. */
-export function recordLine(record: GroupRecord): string {
+export function recordLine(record: SynodRecord, rawValue: Uint8Array | undefined): string {
   const line = JSON.stringify({ ...record, value: undefined })
   if (record.value === undefined) return line
-  return `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(record.rawValue()))}}`
+  return `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(rawValue))}}`
 }
 
 function topicVariables({ topic, topicId }: GroupRecord): Record<string, string> {

@@ -76,7 +76,7 @@ export async function runWorker(
     const { partitions } = await getTopic(cluster, topic)
     const [urls, found] = await Promise.all([brokerUrls(cluster), findGroup(cluster, { topic, name: group })])
     if (typeof found === 'object') output.limits = found.config
-    const client = workerClient(urls, cluster.credentials, output)
+    const client = sessionClient(urls, cluster.credentials, output)
     const notes = new GroupNotes(options.cluster.at(urls), { topic, name: group }, output)
     let brokerUrl = cluster.url
     let hasJoined = false
@@ -128,10 +128,10 @@ export async function runWorker(
 }
 
 /** The key is passed as a token, so that a new one in SYNOD_KEY_FILE renews the open session. */
-function workerClient(
+export function sessionClient(
   urls: readonly string[],
   { key, tls }: ClientCredentials,
-  output: WorkerOutput,
+  output: Pick<WorkerOutput, 'note'>,
 ): SynodClient {
   const token = key() === undefined ? undefined : () => key() ?? ''
   return createSynodClient(urls, { WebSocket, onWarning: output.note, token, tls: tls() })

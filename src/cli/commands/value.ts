@@ -1,0 +1,146 @@
+import { isUtf8 } from 'node:buffer'
+import { buffer } from 'node:stream/consumers'
+import { Option, type Command } from 'commander'
+import type { LatestValue } from '../../../clients/typescript/src/client.ts'
+import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
+import { onOneLine } from '../../base/json-line.ts'
+import { pageWithLines } from '../client/calls.ts'
+import { given } from '../client/cluster-client.ts'
+import { withHint } from '../client/errors.ts'
+import { retrySecondsOption } from '../process/arguments.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { printable, recordText } from '../process/text.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
+
+interface WriteOptions extends ClientOptions {
+  readonly ifMatch?: string
+  readonly ifAbsent?: boolean
+  readonly contentType?: string
+  readonly retrySeconds: number
+}
+
+export function addValue(program: Command, output: Output): void {
+  const value = program
+    .command('value')
+    .description('get, put, delete and list the latest values of record keys')
+  const ofKey = (name: string, description: string) =>
+    withClientOptions(value.command(name).description(description).argument('<topic>').argument('<key>'))
+  const writing = (name: string, description: string) =>
+    ofKey(name, description)
+      .option('--if-match <etag>', 'only if the key has not changed since `value get --json` gave this etag')
+      .addOption(retrySecondsOption())
+
+  ofKey('get', 'print the latest value of a key').action(
+    (topic: string, key: string, options: ClientOptions) => get(topic, key, options, output),
+  )
+  writing('put', 'set the value of a key')
+    .argument('[value]', 'JSON or text (default: all of standard input)')
+    .addOption(new Option('--if-absent', 'only if the key has no value').conflicts('ifMatch'))
+    .option('--content-type <type>', 'default: JSON if the value is valid JSON, else text or bytes')
+    .action(async (topic: string, key: string, text: string | undefined, options: WriteOptions) => {
+      if (text === undefined && process.stdin.isTTY) output.note('Type the value. Press Ctrl-D to finish.')
+      const bytes = text === undefined ? await buffer(process.stdin) : Buffer.from(text)
+      await write(topic, key, bytes, options, output)
+    })
+  writing('delete', 'delete the value of a key; its earlier records stay').action(
+    (topic: string, key: string, options: WriteOptions) => write(topic, key, undefined, options, output),
+  )
+  withClientOptions(
+    value.command('list').description('print the latest record of each key').argument('<topic>'),
+  )
+    .option('--key-prefix <prefix>', 'only keys with this prefix')
+    .action((topic: string, options: ClientOptions & { keyPrefix?: string }) => list(topic, options, output))
+}
+
+/** Linearizable, so that a script reads what it has just written, at any broker. */
+async function get(
+  topic: string,
+  key: string,
+  { cluster, json }: ClientOptions,
+  output: Output,
+): Promise<void> {
+  checkKey(key)
+  const found = await cluster.call((client, options) =>
+    client.values(topic).get(key, { ...options, consistency: 'linearizable' }),
+  )
+  if (found === undefined)
+    throw new CommandError(EXIT.refused, `The key '${printable(key)}' has no value in ${topic}.`)
+  const bytes = Buffer.from(found.bytes)
+  if (json === true) output.line(valueJson(key, found))
+  // A file or a pipe gets the exact bytes.
+  else if (!process.stdout.isTTY) output.bytes(bytes)
+  else
+    output.line(
+      isUtf8(bytes)
+        ? bytes.toString().split('\n').map(printable).join('\n')
+        : `base64:${bytes.toString('base64')}`,
+    )
+}
+
+/** Uses the source of a JSON value, because parsing has rounded its long numbers. */
+function valueJson(key: string, { bytes, value, ...rest }: LatestValue): string {
+  const base64 =
+    value === undefined && rest.text === undefined ? Buffer.from(bytes).toString('base64') : undefined
+  const line = JSON.stringify({ key, ...rest, base64 })
+  return value === undefined
+    ? line
+    : `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(bytes))}}`
+}
+
+/** Without bytes, it deletes the value. */
+async function write(
+  topic: string,
+  key: string,
+  bytes: Buffer | undefined,
+  options: WriteOptions,
+  output: Output,
+): Promise<void> {
+  checkKey(key)
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  // A shell removes the quotes of an ETag that was pasted.
+  const ifMatch = options.ifMatch?.replace(/^[\w-]+$/, '"$&"')
+  const receipt = await cluster
+    .call((client, more) => {
+      if (bytes === undefined) return client.values(topic).delete(key, { ...more, ifMatch })
+      const { ifAbsent, contentType = contentTypeOf(bytes) } = options
+      return client.values(topic).put(key, { bytes }, { ...more, ifMatch, ifAbsent, contentType })
+    })
+    .catch((error: unknown) => {
+      throw withHint(error, {
+        'key-changed': 'Nothing was stored. `synod value get --json` shows the current value and its etag.',
+      })
+    })
+  const what = `${bytes === undefined ? 'Deleted' : 'Stored'} the value of '${printable(key)}' in ${topic}`
+  output.line(
+    options.json === true ? JSON.stringify(receipt) : `${what} (${receipt.partition}@${receipt.offset}).`,
+  )
+}
+
+function contentTypeOf(bytes: Buffer): string {
+  if (!isUtf8(bytes)) return 'application/octet-stream'
+  return hasJsonSyntax(bytes) ? 'application/json' : 'text/plain; charset=utf-8'
+}
+
+function checkKey(key: string): void {
+  if (key === '') throw new CommandError(EXIT.usage, 'The key is empty.')
+}
+
+async function list(
+  topic: string,
+  { cluster, json, keyPrefix }: ClientOptions & { keyPrefix?: string },
+  output: Output,
+): Promise<void> {
+  let pageToken: string | undefined
+  do {
+    const query = given({ prefix: keyPrefix, pageToken, limit: 1_000, consistency: 'linearizable' as const })
+    const call = cluster.api.GET('/v1/topics/{topic}/keys', {
+      params: { path: { topic }, query },
+      parseAs: 'text',
+    })
+    const page = await pageWithLines<{ nextPageToken?: string }>(call)
+    for (const { line } of page.lines) output.line(json === true ? line : recordText(line))
+    await output.drained()
+    pageToken = page.nextPageToken
+  } while (pageToken !== undefined)
+}

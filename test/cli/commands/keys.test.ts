@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+
+import { postBatch } from '../../../src/cli/client/calls.ts'
+import { eventually } from '../../support/eventually.ts'
+import { startLocalBroker } from '../../support/local-broker.ts'
+import { clusterAt, commandsAt, startCommand } from '../run-command.ts'
+
+const LONG = '{"id":12345678901234567890}'
+const offsetsIn = (lines: string) =>
+  Array.from(lines.matchAll(/"offset":(\d+)/g), ([, offset]) => Number(offset))
+
+test('the commands for record keys', async (t) => {
+  const { publicUrl: url } = await startLocalBroker(t)
+  const run = commandsAt(url)
+  const put = (topic: string, ...keys: string[]) =>
+    postBatch(
+      clusterAt(url),
+      topic,
+      keys.map((key, n) => `{"key":"${key}","value":{"n":${n}}}`),
+      {},
+    )
+
+  await t.test('value gets, puts, deletes and lists, with conditions and exact numbers', async () => {
+    await run('topic create carts --config keyIndex=true')
+    assert.equal(
+      await run(`value put carts eu/ada ${LONG} --if-absent`),
+      "Stored the value of 'eu/ada' in carts (0@0).",
+    )
+    await assert.rejects(run('value put carts eu/ada 1 --if-absent'), {
+      exitCode: 1,
+      hint: /^Nothing was stored/,
+    })
+    await run('value put carts us/bob hello')
+    assert.equal(await run('value get carts eu/ada'), LONG)
+    assert.equal(await run('value list carts'), `0@0 eu/ada ${LONG}\n0@1 us/bob hello`)
+    assert.equal(await run('value list carts --key-prefix us/'), '0@1 us/bob hello')
+    const json = await run('value get carts eu/ada --json')
+    assert.ok(json.endsWith(`"value":${LONG}}`))
+    const { etag } = JSON.parse(json) as { etag: string }
+    await assert.rejects(run(`value delete carts us/bob --if-match ${etag}`), { exitCode: 1 })
+    await run(`value delete carts eu/ada --if-match ${etag.replaceAll('"', '')}`)
+    await assert.rejects(run('value get carts eu/ada'), /has no value in carts/)
+  })
+
+  await t.test('tail and export select records', async () => {
+    await run('topic create orders-eu')
+    await put('orders-eu', 'a.1', 'b', 'a.2', 'a.1', 'b')
+    const cases = {
+      '--key a.1 --key a.2': [0, 2, 3],
+      '--key-prefix a. --filter n<3': [0, 2],
+      '--key a.1 --from -1': [3],
+      '--key none': [],
+    }
+    for (const [options, offsets] of Object.entries(cases))
+      for (const command of ['tail orders-eu --no-follow --json', 'topic export orders-eu'])
+        assert.deepEqual(offsetsIn(await run(`${command} ${options}`)), offsets, `${command} ${options}`)
+    await assert.rejects(run('tail orders-eu --filter', 'a:1 b!=2'), {
+      exitCode: 64,
+      message: /at character 5/,
+      hint: /^Write -b:2/,
+    })
+    await assert.rejects(run('tail orders-eu --group g --key a'), { exitCode: 64 })
+    assert.equal(await run('tail orders-* --no-follow --key a.2'), 'orders-eu 0@2 a.2 {"n":2}')
+  })
+
+  await t.test('tail follows a key, with exact numbers, until its topic is deleted', async () => {
+    await run('value put carts us/bob', LONG)
+    const tail = await startCommand('tail', 'carts', '--key', 'us/bob', '--from', '-1', '--url', url)
+    await eventually(() => assert.equal(tail.lines.length, 1))
+    for (const key of ['eu/ada', 'us/bob']) await run(`value put carts ${key} next`)
+    await eventually(() => assert.deepEqual(tail.lines, [`0@3 us/bob ${LONG}`, '0@5 us/bob next']))
+    await run('topic delete carts --yes')
+    await assert.rejects(tail.ended, { exitCode: 1 })
+  })
+
+  await t.test('an export ends and resumes in gaps, and its import keeps the latest values', async (t) => {
+    await run(
+      'topic create state --config cleanup=compact --config compactWithinMs=1000 --config tombstoneMs=1000',
+    )
+    await put('state', 'a', 'b', 'c', 'a', 'd', 'c')
+    await run('value delete state d')
+    // The tombstone goes too, so a gap ends the log.
+    await eventually(async () => assert.deepEqual(offsetsIn(await run('topic export state')), [1, 3, 5]), {
+      timeoutMs: 60_000,
+    })
+    assert.deepEqual(offsetsIn(await run('topic export state --from 2 --until 5')), [3])
+
+    const folder = mkdtempSync(join(tmpdir(), 'synod-export-'))
+    t.after(() => rmSync(folder, { recursive: true }))
+    const file = join(folder, 'state.ndjson')
+    const first = `${await run('topic export state --until 2')}\n`
+    const { id: topicId } = JSON.parse(await run('topic show state --json')) as { id: string }
+    const ranges = [{ partition: 0, nextOffset: 2, untilOffset: 7 }]
+    writeFileSync(file, `${first}{"cut`)
+    writeFileSync(
+      `${file}.progress`,
+      JSON.stringify({ topic: 'state', topicId, ranges, bytes: first.length }),
+    )
+    await run('topic export state --resume -o', file)
+    assert.deepEqual(offsetsIn(readFileSync(file, 'utf8')), [1, 3, 5])
+    await run('topic create copy --config cleanup=compact')
+    await run('topic import copy', file)
+    assert.equal(await run('value list copy'), '0@0 b {"n":1}\n0@1 a {"n":3}\n0@2 c {"n":5}')
+  })
+})
