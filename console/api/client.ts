@@ -3,7 +3,7 @@ import createClient from 'openapi-fetch'
 import type { paths } from '../../clients/typescript/src/generated/schema.ts'
 import { isUnreachable, problemOf, SynodProblem } from '../../clients/typescript/src/problem.ts'
 import { currentBroker, findBroker, HOME, isOffline } from './connection.ts'
-import type { Problem } from './types.ts'
+import { problemIn } from './problem.ts'
 
 /** Longer than a broker needs to report that the outcome of a write is unknown. */
 const TIMEOUT_MS = 10_000
@@ -67,19 +67,4 @@ function noResponse(broker: string, isChange: boolean): SynodProblem {
     retryable: true,
     sideEffects: isChange ? 'possible' : 'none',
   })
-}
-
-/** Describes any error as a problem. */
-export function problemIn(error: unknown): Problem {
-  if (error instanceof SynodProblem) return error.problem
-  return {
-    code: 'internal',
-    status: 0,
-    title: 'The console has failed',
-    detail: String(error),
-    hint: 'Reload the page.',
-    retryable: false,
-    sideEffects: 'none',
-    requestId: '',
-  }
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { callerId } from './caller.ts'
-import { problemIn } from './client.ts'
+import { problemIn } from './problem.ts'
 import { currentBroker, isVisible } from './connection.ts'
 import type { Problem } from './types.ts'
 

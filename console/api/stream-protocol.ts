@@ -28,6 +28,8 @@ export interface StreamLink<Update> {
    * several subscriptions numbers them with `part`, and ends them itself.
    */
   send(frame: Frame, part?: number): void
+  /** The body of a GET request to the socket's broker. Rejects with SynodProblem. */
+  readonly get: (path: string) => Promise<string>
   post(update: Update): void
 }
 

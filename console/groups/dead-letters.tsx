@@ -1,5 +1,6 @@
 import { progressName, redriveCommand, unredrivenText } from '../../src/services/groups/port/status.ts'
-import { api, body, problemIn } from '../api/client.ts'
+import { api, body } from '../api/client.ts'
+import { problemIn } from '../api/problem.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import { CodeLine } from '../ui/controls.tsx'

@@ -1,3 +1,5 @@
+import { isCompacted } from '../../src/base/topic-settings.ts'
+import type { Schemas } from '../api/types.ts'
 import type { TailQuery, TailView } from './tail/messages.ts'
 import type { RecordPosition } from './tail/record-stream.ts'
 import { parseFilter } from '../../src/base/filter/parse.ts'
@@ -7,11 +9,11 @@ const COLUMNS_MAX = 24
 
 /*
  * The fragment of the Records tab: `at=2:6302` is the open record, and `as=hex` its notation. `columns=id,user.name`
- * chooses the columns, and `view=json` turns them off. `filter`, `partition`, `from`, `to` and `clock=producer` are the query.
+ * chooses the columns, and `view=json` turns them off. `key`, `filter`, `partition`, `from`, `to` and `clock=producer` are the query.
  * `from` and `to` are start positions of the API.
  */
 
-export function queryIn(topic: string, view: URLSearchParams): TailQuery {
+export function queryIn({ name: topic, config }: Schemas['Topic'], view: URLSearchParams): TailQuery {
   const partition = /^\d{1,5}$/.exec(view.get('partition') ?? '')?.[0]
   const filter = view.get('filter')?.trim() ?? ''
   const from = view.get('from') ?? undefined
@@ -20,6 +22,8 @@ export function queryIn(topic: string, view: URLSearchParams): TailQuery {
     partition: partition === undefined ? undefined : Number(partition),
     from,
     to: from === undefined ? undefined : (view.get('to') ?? undefined),
+    key: view.get('key') ?? '',
+    isCompacted: isCompacted(config),
     filter: 'terms' in parseFilter(filter) ? filter : '',
     clock: view.get('clock') === 'producer' ? 'producer' : 'stored',
   }

@@ -5,7 +5,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
 import { bytesText, countText, plural } from '../ui/format.ts'
 import { ProblemNote } from '../ui/states.tsx'
-import { scopeText } from './range.ts'
+import { scopeText, searchedText } from './range.ts'
 import type { ExportProgress, ExportRequest } from './tail/export-stream.ts'
 import type { TailQuery } from './tail/messages.ts'
 
@@ -45,6 +45,14 @@ export function ExportDialog({ query, columns, onClose }: ExportDialogProps) {
         <h2>Export</h2>
         <p>
           The file gets every record {scopeText(query)}
+          {query.key !== '' && (
+            <>
+              {' with the key '}
+              <code>
+                <ExactText text={query.key} />
+              </code>
+            </>
+          )}
           {query.filter !== '' && (
             <>
               {' that matches '}
@@ -87,7 +95,7 @@ function Outcome({ request, progress }: { request: ExportRequest; progress: Expo
   if (progress === undefined) return <p class="note">Starting…</p>
   const { problem, received, total, saved, lost, isCut, file } = progress
   if (problem !== undefined && file === undefined) return <ProblemNote problem={problem} />
-  const searched = `${countText(received)} of ${plural(total, 'record')} searched`
+  const searched = searchedText(request.query, received, total)
   if (file === undefined)
     return (
       <p class="note">

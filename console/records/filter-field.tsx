@@ -12,13 +12,13 @@ const EXAMPLES = [
   ['user.name:A*', 'nested field, wildcard'],
   ['paidAt:2026-01-31', 'any time of that day'],
   ['-origin:PHX', 'excludes'],
-  ['key:LIT', 'the key'],
+  ['key:LI*', 'the key'],
   ['header.source:usgs', 'a header'],
   ['"some text"', 'anywhere in the record'],
 ]
 
 /** A filter applies when the user pauses typing. One with a mistake leaves the last good one in place. */
-export function FilterField({ note }: { note: string }) {
+export function FilterField() {
   const applied = view.value.get('filter') ?? ''
   const [text, setText] = useState(applied)
   const [settled, setSettled] = useState(applied)
@@ -65,15 +65,11 @@ export function FilterField({ note }: { note: string }) {
           onKeyDown={onKeyDown}
           onBlur={() => (isTyping.current = false)}
         />
-        <span class="small faint">
-          {text === '' ? (
-            <kbd class="wide-only" aria-hidden="true">
-              f
-            </kbd>
-          ) : (
-            note
-          )}
-        </span>
+        {text === '' && (
+          <kbd class="wide-only small faint" aria-hidden="true">
+            f
+          </kbd>
+        )}
       </label>
       <Help isEmpty={text === ''} mistake={mistake} isFiltered={applied !== '' && applied !== text} />
     </div>

@@ -8,30 +8,41 @@ import { setView } from '../ui/router.ts'
 import { Empty, Waiting } from '../ui/states.tsx'
 import { openProduce } from './produce/produce.tsx'
 import { scopeText } from './range.ts'
-import { timeIn, type Snapshot, type TailQuery } from './tail/messages.ts'
+import { isSearch, timeIn, type Reasons, type TailQuery } from './tail/messages.ts'
 import type { TailControl } from './use-tail.ts'
 import type { Miss } from './values/misses.ts'
 
 /** An empty list says where it has looked, why it found nothing there, and where else to look. */
-export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: TailControl; older: number }) {
+export function NoRows({ tail: { snapshot, query, isLive } }: { tail: TailControl }) {
   if (snapshot?.problem !== undefined) return null
   if (snapshot === undefined || snapshot.phase === 'starting' || snapshot.phase === 'reading')
     return <Waiting lines={8} />
-  const { partition, from, to, filter, clock } = query
-  if (isLive && filter === '') return <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
-  const looked = snapshot.received - snapshot.outside
+  const { partition, from, to, key, filter, clock } = query
+  const { phase, reasons } = snapshot
+  if (isLive && !isSearch(query) && phase !== 'paused')
+    return <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
   const isTimed = timeIn(from) !== undefined
-  const isPart = isLive ? older > 0 : from !== 'earliest' || to !== undefined
-  const everywhere = { from: 'earliest', to: undefined, partition: undefined }
+  const isPart = !isLive && (from !== 'earliest' || to !== undefined)
+  const everywhere = { from: isSearch(query) ? undefined : 'earliest', to: undefined, partition: undefined }
+  const title = isSearch(query) ? 'No record matches' : 'There are no records'
   return (
-    <Empty title={older > 0 ? 'No match among the latest records' : titleOf(snapshot, isPart)}>
-      {looked > 0 && (
+    <Empty
+      title={
+        phase === 'paused' ? 'No record has matched so far' : `${title}${isPart ? ' in this range' : ''}`
+      }
+    >
+      {isSearch(query) && phase !== 'paused' && (
         <p class="muted">
-          The search has covered {older > 0 && 'the latest '}
-          {plural(looked, 'record')} {scopeText(query)}.
+          The search has covered all records {scopeText(query)}.
+          {key !== '' && (
+            <>
+              {' '}
+              A key must be exactly <Code text={key} />, also in its case.
+            </>
+          )}
         </p>
       )}
-      {looked > 0 && <Reasons snapshot={snapshot} filter={filter} />}
+      {reasons !== undefined && reasons.count > 0 && <Explanation reasons={reasons} filter={filter} />}
       {isTimed && clock === 'stored' && (
         <p class="muted">
           A range uses the time at which records were stored. A producer can give a record another time.
@@ -43,8 +54,8 @@ export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: Tai
           <Button onClick={() => setView({ clock: 'producer' })}>Use the producer’s time</Button>
         )}
         {(isPart || partition !== undefined) && (
-          <Button look={isLive ? 'primary' : ''} onClick={() => setView(everywhere)}>
-            {filter === '' ? 'Read' : 'Search'} the whole topic
+          <Button onClick={() => setView(everywhere)}>
+            {isSearch(query) ? 'Search' : 'Read'} the whole topic
           </Button>
         )}
       </div>
@@ -52,15 +63,10 @@ export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: Tai
   )
 }
 
-function titleOf({ phase, received, outside }: Snapshot, isPart: boolean): string {
-  if (phase === 'paused') return 'No record has matched so far'
-  if (received === outside) return isPart ? 'There are no records in this range' : 'There are no records'
-  return isPart ? 'No record matches in this range' : 'No record matches'
-}
-
-function Reasons({ snapshot: { misses, binary }, filter }: { snapshot: Snapshot; filter: string }) {
+function Explanation({ reasons: { count, misses, binary }, filter }: { reasons: Reasons; filter: string }) {
   return (
     <>
+      {misses.length > 0 && <p class="muted">A look at {plural(count, 'record')} suggests why.</p>}
       {misses.map((miss) => (
         <Reason miss={miss} filter={filter} />
       ))}
@@ -119,7 +125,7 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
   return (
     <Empty title={`${what} ${hadRecords ? 'left' : 'yet'}`}>
       <p class="muted">
-        {hadRecords && 'The earlier ones have expired or were trimmed. '}Produce one, and it appears here at
+        {hadRecords && 'The earlier ones have expired or were removed. '}Produce one, and it appears here at
         once.
       </p>
       <CodeLine code={curlOf({ ...target, method: 'POST', body: 'hello', needsKey: isLoggedIn.value })} />

@@ -1,43 +1,45 @@
 import { Button } from '../ui/controls.tsx'
 import { countText, plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
-import type { Snapshot } from './tail/messages.ts'
+import { searchedText } from './range.ts'
+import { isSearch, type Snapshot, type TailQuery } from './tail/messages.ts'
 import { PAGE_ROWS, type TailControl } from './use-tail.ts'
 
-/** The line below the list: how much has been read, what has not, and how to get more. */
+/** The line below the list: how much has been read, what has not, and how to get more. `older` counts offsets. */
 export function Progress({ tail, older }: { tail: TailControl; older: number }) {
   const { snapshot, isLive, query } = tail
   if (snapshot === undefined || snapshot.phase === 'starting') return <div class="records-progress" />
-  const { phase, received, total, found } = snapshot
-  const isFiltered = query.filter !== ''
-  const isSearch = isFiltered || snapshot.outside > 0
+  const { phase, received, total, history, isFull } = snapshot
+  const isScan = isSearch(query) || snapshot.outside > 0
+  const isRecent = isLive && history === undefined
+  const more = () =>
+    tail.change({ wanted: (history ?? snapshot).found + PAGE_ROWS, ...(!isLive && { isStopped: false }) })
+  // Without a filter, the index finds the records of a key, so their number says nothing about the way to go.
+  const done =
+    history === undefined ? received : query.filter === '' || query.isCompacted ? undefined : history.scanned
   return (
     <div class="records-progress small muted">
       <p class="grow">
-        {isLive ? liveText(snapshot, isFiltered) : readText(snapshot, isSearch)}
-        {older > 0 && (
-          <span class={isFiltered ? 'attention' : ''}>
-            . {plural(older, 'older record is', 'older records are')} not {isFiltered ? 'searched' : 'listed'}
-            .
-          </span>
-        )}
+        {isLive ? liveText(snapshot, query, older) : readText(snapshot, query, isScan)}
+        {isRecent && older > 0 && `. ${plural(older, 'older record is', 'older records are')} not listed.`}
       </p>
-      {isLive ? (
-        received > 0 && (
-          <Button look="small plain" onClick={() => setView({ from: 'earliest' })}>
-            {isFiltered ? 'Search' : 'Read'} from the start
-          </Button>
-        )
-      ) : phase === 'reading' && isSearch ? (
+      {(isRecent && received > 0) || isFull ? (
+        <Button look="small plain" onClick={() => setView({ from: 'earliest' })}>
+          {isScan ? 'Search' : 'Read'} from the start
+        </Button>
+      ) : phase === 'reading' && isScan ? (
         <>
-          <progress aria-label="Search" value={received} max={total} />
-          <Button look="small" onClick={() => tail.change({ isStopped: true })}>
+          <progress
+            aria-label="Search"
+            {...(done !== undefined && { value: done, max: isLive ? older : total })}
+          />
+          <Button look="small" onClick={tail.stop}>
             Stop <kbd aria-hidden="true">Esc</kbd>
           </Button>
         </>
       ) : (
         phase === 'paused' && (
-          <Button look="small" onClick={() => tail.change({ isStopped: false, wanted: found + PAGE_ROWS })}>
+          <Button look="small" onClick={more}>
             Continue
           </Button>
         )
@@ -46,29 +48,41 @@ export function Progress({ tail, older }: { tail: TailControl; older: number }) 
   )
 }
 
-function liveText({ received, found, skipped, dropped, length }: Snapshot, isFiltered: boolean): string {
-  const parts = [`${plural(received, 'record')} received`]
-  if (isFiltered) parts.push(`${countText(found)} found`)
+function liveText(
+  { received, found, skipped, isFull, dropped, length, history }: Snapshot,
+  query: TailQuery,
+  older: number,
+): string {
+  const count = found + (history?.found ?? 0)
+  const parts = [
+    isSearch(query)
+      ? `${countText(count)} found`
+      : `${plural(history ? count : received, 'record')} received`,
+  ]
+  if (isSearch(query) && history !== undefined) {
+    const { isDone, scanned } = history
+    const part =
+      query.isCompacted || query.filter === ''
+        ? plural(scanned, 'record')
+        : `${countText(Math.min(scanned, older))} of ${plural(older, 'record')}`
+    parts.unshift(isDone ? 'All records searched' : `${part} searched from the newest`)
+  }
   if (skipped > 0) parts.push(`${countText(skipped)} skipped`)
-  if (dropped > 0) parts.push(`the newest ${countText(length)} are listed`)
+  if (dropped > 0 || isFull) parts.push(`the newest ${countText(length)} are listed`)
+  else if (!isSearch(query) && history?.isDone === false) parts.push('older ones follow')
   return parts.join(', ')
 }
 
-function readText(snapshot: Snapshot, isSearch: boolean): string {
-  const { phase, received, matched, found, total, outside, skipped, dropped, length } = snapshot
-  const all = plural(Math.max(total, received), 'record')
-  const partOf = (count: number) => (count < total ? `${countText(count)} of ${all}` : all)
-  const parts = isSearch
-    ? [
-        `${partOf(received)} searched`,
-        `${countText(matched)} found${received + skipped < total ? ' so far' : ''}`,
-      ]
-    : [`${partOf(found)} read`]
-  if (outside > 0 && received - outside > matched)
-    parts.splice(1, 0, `${countText(received - outside)} in the range`)
+function readText(snapshot: Snapshot, query: TailQuery, isScan: boolean): string {
+  const { phase, received, matched, found, total, skipped, dropped, length } = snapshot
+  const isPart = received + skipped < total
+  const all = `${isPart && query.isCompacted ? 'at most ' : ''}${plural(Math.max(total, received), 'record')}`
+  const parts = isScan
+    ? [searchedText(query, received, total), `${countText(matched)} found${isPart ? ' so far' : ''}`]
+    : [`${found < total ? `${countText(found)} of ${all}` : all} read`]
   if (skipped > 0) parts.push(`${countText(skipped)} left the topic before they were read`)
   if (dropped > 0) parts.push(`${countText(dropped + 1)} to ${countText(dropped + length)} are listed`)
-  else if (isSearch && found < matched && phase === 'paused')
+  else if (isScan && found < matched && phase === 'paused')
     parts.push(`the first ${countText(found)} are listed`)
   if (phase === 'following') parts.push('waiting for new ones')
   return parts.join(', ')

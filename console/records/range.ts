@@ -1,4 +1,4 @@
-import { countText } from '../ui/format.ts'
+import { countText, plural } from '../ui/format.ts'
 import { dayText, inputTime, parseInputTime, zoneName } from '../ui/time.ts'
 import { isOffset } from './address.ts'
 import { timeIn, type TailQuery } from './tail/messages.ts'
@@ -33,6 +33,13 @@ export function rangeText({ from, to }: TailQuery): string {
   if (fromMs === undefined || toMs === undefined) return `${start} to ${text(to, toMs)}`
   if (toMs === midnight(fromMs, 1)) return `${start} to 24:00`
   return `${start} to ${dayText(toMs) === dayText(fromMs) ? clock(toMs) : text(to, toMs)}`
+}
+
+/** The counts are of offsets, which a compacted topic has far more of than records. */
+export function searchedText({ isCompacted }: TailQuery, count: number, total: number): string {
+  if (isCompacted)
+    return count < total ? `${Math.floor((100 * count) / total)}% searched` : 'All records searched'
+  return `${count < total ? `${countText(count)} of ${plural(total, 'record')}` : plural(count, 'record')} searched`
 }
 
 /** What a query covers, for the end of a sentence: "in partition 2 stored from Dec 25 10:00 UTC on". */

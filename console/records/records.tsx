@@ -25,7 +25,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
   const [ref, width] = useWidth()
   const isNarrow = width < ONE_LINE_WIDTH_MIN
   const columns = columnsIn(view.value)
-  const tail = useTail(queryIn(topic.name, view.value), isNarrow && columns === 'automatic' ? [] : columns)
+  const tail = useTail(queryIn(topic, view.value), isNarrow && columns === 'automatic' ? [] : columns)
   const open = positionIn(view.value.get('at'))
   const closeRecord = (): void => {
     tail.change({ cursor: undefined })
@@ -36,12 +36,9 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
     )
   }
   useShortcut('Escape', 'Close the record, or stop the search', () => {
-    if (open !== undefined) closeRecord()
-    else
-      tail.change({
-        cursor: undefined,
-        ...(!tail.isLive && tail.snapshot?.phase === 'reading' && { isStopped: true }),
-      })
+    if (open !== undefined) return closeRecord()
+    tail.change({ cursor: undefined })
+    if (tail.snapshot?.phase === 'reading') tail.stop()
   })
   const { snapshot, query } = tail
   // A live list begins near the end. A partition whose start is unknown counts from 0.
@@ -66,7 +63,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
             />
           ) : (
             <div class="records-none">
-              <NoRows tail={tail} older={older} />
+              <NoRows tail={tail} />
             </div>
           )}
           <Progress tail={tail} older={older} />

@@ -22,9 +22,7 @@ interface ToolbarProps {
 export function Toolbar({ topic, tail }: ToolbarProps) {
   const [dialog, setDialog] = useState<'from' | 'columns' | 'export'>()
   const close = () => setDialog(undefined)
-  const { query, snapshot } = tail
-  const { receivedPerSecond = 0, foundPerSecond = 0 } = snapshot ?? {}
-  const hasRate = tail.isLive && query.filter !== '' && receivedPerSecond > 0
+  const { query } = tail
   const partitions = useMemo(
     () => topic.partitions.map(({ partition }) => <option>{partition}</option>),
     [topic.partitions.length],
@@ -53,14 +51,21 @@ export function Toolbar({ topic, tail }: ToolbarProps) {
           </select>
         </label>
       )}
-      <div class="records-search">
-        <FilterField
-          note={
-            hasRate
-              ? `${decimalText(foundPerSecond)} of ${decimalText(receivedPerSecond)} per second match`
-              : ''
-          }
+      <label class="input key-field" title="Only the records with exactly this key">
+        <span class="muted">Key</span>
+        <input
+          class="mono"
+          placeholder="any"
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          key={query.key}
+          defaultValue={query.key}
+          onChange={(event) => setView({ key: event.currentTarget.value })}
         />
+      </label>
+      <div class="records-search">
+        <FilterField />
         <Button aria-haspopup="dialog" look="may-shrink" title="Columns" onClick={() => setDialog('columns')}>
           <Icon name="columns" size={14} />
           Columns
@@ -98,9 +103,7 @@ function LiveButton({ tail }: { tail: TailControl }) {
       {isRunning ? 'Live' : isLive ? 'Held' : 'Go live'}
       <span class="grow muted">
         {isLive &&
-          (isHeld
-            ? `${countText(snapshot?.missed ?? 0)} new`
-            : `${decimalText(snapshot?.receivedPerSecond)}/s`)}
+          (isHeld ? `${countText(snapshot?.missed ?? 0)} new` : `${decimalText(snapshot?.perSecond)}/s`)}
       </span>
       <kbd aria-hidden="true">space</kbd>
     </Button>

@@ -25,12 +25,13 @@ export function useScrolling(tail: TailControl, snapshot: Snapshot, isNarrow: bo
   }
   const report = (): void => {
     const { top, count } = inView()
-    const wantsMore = !tail.isLive && !tail.isStopped && top > 0 && top + ROWS_MAX > snapshot.length
+    const isStopped = tail.isLive ? tail.wanted === 0 : tail.isStopped
+    const wantsMore = !isStopped && top > 0 && top + ROWS_MAX > snapshot.length
     tail.change({
       first: dropped + Math.max(0, top - Math.max(1, (ROWS_MAX - count) >> 1)),
       count: top === 0 ? Math.min(ROWS_MAX, count + SPARE_ROWS) : ROWS_MAX,
       isScrolled: top > 0,
-      ...(wantsMore && { wanted: Math.max(tail.wanted, snapshot.found + PAGE_ROWS) }),
+      ...(wantsMore && { wanted: Math.max(tail.wanted, (snapshot.history ?? snapshot).found + PAGE_ROWS) }),
     })
   }
   // A taller window needs more rows.

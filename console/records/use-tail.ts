@@ -33,6 +33,8 @@ export interface TailControl extends ListState {
   readonly isHeld: boolean
   readonly snapshot: Snapshot | undefined
   change(change: Partial<ListState>): void
+  /** Pauses a search. A live list still gets new records. */
+  readonly stop: () => void
 }
 
 /** Runs a query in the worker, and returns the rows that are in view. */
@@ -57,6 +59,8 @@ export function useTail(query: TailQuery, columns: TailView['columns']): TailCon
     return stream.current.close
   }, [key])
   useEffect(() => stream.current?.send(view), [JSON.stringify(view)])
+  const change: TailControl['change'] = (changed) =>
+    setState((old) => ({ ...(old.key === key ? old : INITIAL), ...changed, key }))
   return {
     ...state,
     query,
@@ -65,6 +69,7 @@ export function useTail(query: TailQuery, columns: TailView['columns']): TailCon
     isLive,
     isHeld,
     snapshot: latest?.key === key ? latest.snapshot : undefined,
-    change: (change) => setState((old) => ({ ...(old.key === key ? old : INITIAL), ...change, key })),
+    change,
+    stop: () => change(isLive ? { wanted: 0 } : { isStopped: true }),
   }
 }

@@ -14,7 +14,7 @@ import { go } from '../ui/router.ts'
 import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { PartitionsField } from './create-topic.tsx'
-import { warningOf } from './sentences.ts'
+import { startsCompaction, warningOf } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 interface ChangeProps {
@@ -37,7 +37,7 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: ke
       verb="Change"
       topic={topic}
       change={{ config }}
-      name={loss.needsName ? topic.name : undefined}
+      name={loss.needsName || startsCompaction(topic.config, after) ? topic.name : undefined}
       isInvalid={!isChanged || loss.isCounting}
       onClose={onClose}
     >

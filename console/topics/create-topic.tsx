@@ -3,7 +3,7 @@ import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME, TOPIC_NAME_HINT } from '../../src
 import { caller } from '../api/caller.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
-import { Button, Field, TextField } from '../ui/controls.tsx'
+import { Button, Field, Segmented, TextField } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { topicLink } from '../ui/links.ts'
@@ -28,8 +28,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [topic, setTopic] = useState('')
   const [count, setCount] = useState('1')
   const [retentionMs, setRetentionMs] = useState<number | null>(null)
+  const [isCompacted, setCompacted] = useState(false)
+  const cleanup = retentionMs === null ? ('compact' as const) : ('compact-delete' as const)
   // The broker compares an existing topic only with the settings that are given.
-  const body = { partitions: Number(count), config: { retentionMs } }
+  const body = { partitions: Number(count), config: { retentionMs, ...(isCompacted && { cleanup }) } }
   const isName = TOPIC_NAME.test(topic)
   const create = async (): Promise<void> => {
     await api.PUT('/v1/topics/{topic}', { params: { path: { topic } }, body })
@@ -54,10 +56,24 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       />
       <PartitionsField
         min={1}
-        hint="Records are ordered within each one. You can add more later."
+        hint={`Records are ordered within each one. You ${isCompacted ? 'cannot' : 'can'} add more later.`}
         value={count}
         onChange={setCount}
       />
+      <div class="field">
+        <span>Keep</span>
+        <div>
+          <Segmented
+            label="Keep"
+            options={[
+              [false, 'every record'],
+              [true, 'the latest of each key'],
+            ]}
+            value={isCompacted}
+            onChange={setCompacted}
+          />
+        </div>
+      </div>
       <div class="field">
         <span>Retention</span>
         <SettingInput

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { isCompacted } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
 import { bytesText, countText, UNKNOWN } from '../ui/format.ts'
@@ -6,7 +7,7 @@ import { partitionLink } from '../ui/links.ts'
 import { recordsIn } from '../ui/loss.ts'
 import { PAGE_SIZE, Pager } from '../ui/pager.tsx'
 
-export function Partitions({ topic: { name, partitions } }: { topic: Schemas['Topic'] }) {
+export function Partitions({ topic: { name, partitions, config } }: { topic: Schemas['Topic'] }) {
   const [page, setPage] = useState(0)
   const recordsMax = Math.max(1, ...partitions.map((partition) => recordsIn(partition) ?? 0))
   return (
@@ -18,7 +19,7 @@ export function Partitions({ topic: { name, partitions } }: { topic: Schemas['To
             <th>Leader</th>
             <th class="wide-only">Replicas</th>
             <th>In sync</th>
-            <th class="number">Records</th>
+            <th class="number">{isCompacted(config) ? 'Records, at most' : 'Records'}</th>
             <td class="share wide-only" />
             <th class="number wide-only">First offset</th>
             <th class="number wide-only">Next offset</th>

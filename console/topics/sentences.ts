@@ -1,23 +1,53 @@
 import { inSyncNeeded } from '../../src/base/majority.ts'
-import type { TopicConfig } from '../../src/base/topic-settings.ts'
+import { hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
 import { limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'
 import { amountText } from '../ui/settings/units.ts'
 
-/** forever, 7 days, 1 GB, or 7 days or 1 GB */
+/** forever, 7 days or 1 GB, latest per key, or latest per key, 7 days */
 export function retentionText(config: TopicConfig): string {
+  const limits = limitsText(config)
+  return isCompacted(config) ? `latest per key${limits && `, ${limits}`}` : limits || 'forever'
+}
+
+function limitsText(config: TopicConfig): string {
   const { ageMs, bytes } = limitsOf(config)
   const limits = [
     ...(ageMs === Infinity ? [] : [amountText('retentionMs', ageMs)]),
     ...(bytes === Infinity ? [] : [amountText('retentionBytes', bytes)]),
   ]
-  return limits.join(' or ') || 'forever'
+  return limits.join(' or ')
 }
 
 /** What a change would destroy or stop, if anything. */
 export function warningOf(before: TopicConfig, after: TopicConfig): string | undefined {
   if (after.closed && !before.closed) return 'Producers will get the error topic-closed. Reads continue.'
+  const sentences = [
+    compactionWarning(before, after),
+    limitsWarning(before, after),
+    indexWarning(before, after),
+  ]
+  return sentences.filter(Boolean).join(' ') || undefined
+}
+
+export function startsCompaction(before: TopicConfig, after: TopicConfig): boolean {
+  return isCompacted(after) && !isCompacted(before)
+}
+
+function compactionWarning(before: TopicConfig, after: TopicConfig): string | undefined {
+  if (!startsCompaction(before, after)) return undefined
+  return 'Of each key, all records but the latest will be deleted for good. Producers will get the error key-required for a record without a key.'
+}
+
+function indexWarning(before: TopicConfig, after: TopicConfig): string | undefined {
+  if (hasKeyIndex(before) === hasKeyIndex(after)) return undefined
+  return hasKeyIndex(after)
+    ? 'The topic can get no more partitions, and rejects a record in a partition that is not its key’s.'
+    : 'Reads of latest values and conditional writes will get the error key-index-required.'
+}
+
+function limitsWarning(before: TopicConfig, after: TopicConfig): string | undefined {
   const lowered = loweredLimits(before, after)
   if (lowered === undefined) return undefined
   const { ageMs, bytes } = lowered
@@ -31,19 +61,22 @@ export function warningOf(before: TopicConfig, after: TopicConfig): string | und
 }
 
 /** 25,473 records in 6 partitions, 2.7 MB */
-function contentsText({ partitions }: Schemas['Topic']): string {
+function contentsText({ partitions, config }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where
   const records = partitions.reduce((sum, partition) => sum + recordsIn(partition)!, 0)
   const bytes = partitions.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)
-  return `${plural(records, 'record')} in ${where}${records === 0 ? '' : `, ${bytesText(bytes)}`}`
+  // Compaction leaves gaps between the offsets.
+  const bound = isCompacted(config) && records > 0 ? 'Up to ' : ''
+  return `${bound}${plural(records, 'record')} in ${where}${records === 0 ? '' : `, ${bytesText(bytes)}`}`
 }
 
 export function summaryOf(topic: Schemas['Topic']): string {
   const { ageMs, bytes } = limitsOf(topic.config)
   const preposition = ageMs < Infinity ? 'for ' : bytes < Infinity ? 'up to ' : ''
-  const kept = `kept ${preposition}${retentionText(topic.config)}${bytes < Infinity ? ' per partition' : ''}`
-  return `${contentsText(topic)}, ${kept}.${topic.config.closed ? ' The topic is closed to new records.' : ''}`
+  const kept = `kept ${preposition}${limitsText(topic.config) || 'forever'}${bytes < Infinity ? ' per partition' : ''}`
+  const joint = isCompacted(topic.config) ? '. The latest record of each key is ' : ', '
+  return `${contentsText(topic)}${joint}${kept}.${topic.config.closed ? ' The topic is closed to new records.' : ''}`
 }
 
 /** Which partitions accept no records, and why. `full` lists the brokers whose disks are nearly full. */

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
+import { hasKeyIndex, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
@@ -13,11 +13,12 @@ import type { LoadedTopic } from './use-topic.ts'
 type SettingName = keyof TopicConfig
 type Subject = SettingName | 'partitions' | 'delete'
 
-const GROUPS = ['Retention', 'Writes', 'Replication', 'Fixed at creation'] as const
+const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
 function groupOf(name: SettingName): (typeof GROUPS)[number] {
   if (settingOf(name).isFixed) return 'Fixed at creation'
   if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
+  if (['keyIndex', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name)) return 'Keys'
   return ['maxLagMs', 'maxLagSlots', 'minInSync'].includes(name) ? 'Replication' : 'Writes'
 }
 
@@ -46,11 +47,13 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
   const partitionsRow = (
     <Row
       name="partitions"
-      doc="Records are ordered within a partition. More partitions spread the load."
+      doc={`Records are ordered within a partition. ${hasKeyIndex(topic.config) ? 'The key index fixes their number.' : 'More partitions spread the load.'}`}
       value={countText(length)}
       byDefault="1"
     >
-      {length < PARTITIONS_PER_TOPIC_MAX && button('partitions', 'Add', 'Add partitions')}
+      {length < PARTITIONS_PER_TOPIC_MAX &&
+        !hasKeyIndex(topic.config) &&
+        button('partitions', 'Add', 'Add partitions')}
     </Row>
   )
   return (

@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import type { TopicConfig } from '../../src/base/topic-settings.ts'
+import { isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
-import type { Problem } from '../api/types.ts'
+import type { Problem, Schemas } from '../api/types.ts'
 import { isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
 
 const REFRESH_MS = 3_000
@@ -25,9 +25,12 @@ interface LossCount {
 
 /** Counts again and again, because records arrive and age while the dialog is open. `nowMs` is the cluster's time. */
 export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: () => number): LossCount {
+  const path = { topic }
   const load = async (signal: AbortSignal): Promise<Loss> => {
-    const path = { topic }
-    const { partitions, config } = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
+    const found = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
+    return { ...(await count(found, signal)), hasGaps: isCompacted(found.config) }
+  }
+  const count = async ({ partitions, config }: Schemas['Topic'], signal: AbortSignal): Promise<Loss> => {
     if (deletion?.kind === 'trim') {
       const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
       return {

@@ -13,11 +13,13 @@ export interface Loss {
   readonly precision?: 'about' | 'up to'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
+  /** The counts are of offsets, and compaction has removed some of their records. */
+  readonly hasGaps?: boolean
 }
 
 /** The limits at which a topic deletes its oldest records. */
 export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: TopicConfig) {
-  const trims = cleanup !== 'none'
+  const trims = cleanup === 'delete' || cleanup === 'compact-delete'
   return {
     ageMs: (trims ? retentionMs : null) ?? Infinity,
     bytes: (trims && onFull === 'trim' ? retentionBytes : null) ?? Infinity,
@@ -71,12 +73,13 @@ export function lossAtLimits(
 export const isHarmless = (loss: Loss | undefined): boolean => loss?.count === 0 && loss.unknownCount === 0
 
 export function lossText(loss: Loss): string {
-  const { count, total, precision, unknownCount } = loss
+  const { count, total, precision, unknownCount, hasGaps } = loss
   if (isHarmless(loss)) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
   if (unknownCount > 0) {
     const known = count === 0 ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
     return `This ${known}: ${plural(unknownCount, 'partition')} cannot be counted now.`
   }
+  if (hasGaps === true) return `This deletes up to ${plural(count, 'record')}.`
   if (count === total)
     return `This deletes ${count === 1 ? 'the only record' : `all ${plural(count, 'record')}`}.`
   return `This deletes ${precision === undefined ? '' : `${precision} `}${countText(count)} of ${plural(total, 'record')}.`

@@ -24,6 +24,10 @@ export class Socket {
     this.#listener = listener
   }
 
+  get target(): SocketTarget | undefined {
+    return this.#target
+  }
+
   get isOpen(): boolean {
     return this.#socket?.readyState === WebSocket.OPEN
   }

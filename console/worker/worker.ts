@@ -4,6 +4,7 @@ import { feedStream } from '../api/feed-stream.ts'
 import { exportStream } from '../records/tail/export-stream.ts'
 import { recordStream } from '../records/tail/record-stream.ts'
 import { tailStream } from '../records/tail/tail-stream.ts'
+import { get } from './get.ts'
 import { Socket } from './socket.ts'
 
 const STREAMS: StreamKinds = {
@@ -44,6 +45,7 @@ onmessage = ({ data }: MessageEvent<ToWorker>) => {
       const id = part === undefined ? sid : `${sid}.${part}`
       socket.send({ ...frame, sid: id, ...(frame.type === 'credit' ? {} : { id }) })
     },
+    get: (path) => get(socket.target, path),
     post: (update) => post({ type: 'update', sid, update }),
   })
   streams.set(sid, stream)

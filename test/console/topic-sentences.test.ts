@@ -44,6 +44,25 @@ test('the summary names only limits that delete records, and no sum that is unkn
   assert.equal(kept({ retentionMs: WEEK_MS, cleanup: 'none' }), '1 partition, kept forever.')
 })
 
+test('a compacted topic says what it keeps, and a change to compaction or the index warns', () => {
+  const summary = (cleanup: TopicConfig['cleanup']) =>
+    summaryOf(topicOf([LED], { cleanup, retentionMs: WEEK_MS }))
+  assert.equal(
+    summary('compact'),
+    'Up to 1,000 records in 1 partition, 1.5 kB. The latest record of each key is kept forever.',
+  )
+  assert.match(summary('compact-delete'), /of each key is kept for 7 days\.$/)
+  const [plain, compacted, indexed] = [
+    configOf({}),
+    configOf({ cleanup: 'compact' }),
+    configOf({ keyIndex: true }),
+  ]
+  assert.match(warningOf(plain, compacted)!, /all records but the latest will be deleted.*no more partitions/)
+  assert.match(warningOf(indexed, plain)!, /key-index-required/)
+  assert.equal(warningOf(compacted, { ...compacted, retentionMs: 1_000, keyIndex: true }), undefined)
+  assert.equal(valueText('compactAfterMs', 0), '0 ms')
+})
+
 test('partitions without a leader are named', () => {
   assert.equal(stoppedText(topicOf([LED]), []), undefined)
   assert.match(stoppedText(topicOf([LED, {}]), [])!, /^Partition 1 has no leader/)

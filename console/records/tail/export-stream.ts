@@ -4,7 +4,6 @@ import { csvHeader, csvLine, jsonLine } from './export-lines.ts'
 import type { TailQuery } from './messages.ts'
 import { Reader } from './reader.ts'
 import { timesOf } from './received.ts'
-import { Search } from './search.ts'
 import { Subscriptions } from './subscriptions.ts'
 import { TimeMerge } from './merge.ts'
 
@@ -22,6 +21,7 @@ export interface ExportRequest {
 
 export interface ExportProgress {
   readonly problem: Problem | undefined
+  /** These two count offsets. */
   readonly received: number
   readonly total: number
   readonly saved: number
@@ -39,16 +39,16 @@ export function exportStream(
   link: StreamLink<ExportProgress>,
 ): Stream<never> {
   const subscriptions = new Subscriptions(link)
-  const search = new Search({ ...query, from: query.from ?? 'earliest', to: query.to ?? 'latest' })
+  const whole = { ...query, from: query.from ?? 'earliest', to: query.to ?? 'latest' }
   const merge = new TimeMerge<string>()
   const lines = format === 'csv' ? [csvHeader(columns)] : []
   const counts = { saved: 0, lost: 0, isCut: false }
   let bytes = 0
   let retryAtMs = 0
   let isOver = false
-  const reader = new Reader(search.reading, subscriptions, (item) => {
+  const reader = new Reader(whole, subscriptions, (item, isOutside) => {
     if ('gap' in item) return void (counts.lost += item.count)
-    const isMatch = !counts.isCut && search.finds(item)
+    const isMatch = !counts.isCut && isOutside !== true
     if (isMatch && bytes >= bytesMax) counts.isCut = true
     const line =
       isMatch && !counts.isCut ? (format === 'csv' ? csvLine(item, columns) : jsonLine(item)) : undefined
@@ -72,7 +72,7 @@ export function exportStream(
     for (const line of merge.take(isOver ? [] : reader.behind)) lines.push(line)
     // With any other type, a browser could open the file as a page of this origin.
     const file = isOver ? new Blob(lines.splice(0), { type: 'application/octet-stream' }) : undefined
-    link.post({ problem, received: search.counts.received, total, ...counts, file })
+    link.post({ problem, received: reader.passed, total, ...counts, file })
   }
   return {
     start() {

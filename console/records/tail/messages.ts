@@ -1,7 +1,7 @@
 import type { Problem, Schemas } from '../../api/types.ts'
 import type { Column } from '../values/columns.ts'
-import type { Miss } from '../values/misses.ts'
 import type { Token } from '../values/json.ts'
+import type { Miss } from '../values/misses.ts'
 
 /** A record from a binary frame. A tombstone has an empty value and no `form`. */
 export type Received = Schemas['BinaryRecord'] & { readonly value: Uint8Array }
@@ -14,9 +14,18 @@ export interface TailQuery {
   readonly from: string | undefined
   /** A start position before which the tail ends. */
   readonly to: string | undefined
+  /** Only the records with exactly this key. Empty for all. */
+  readonly key: string
   readonly filter: string
+  /** Then a distance between offsets is no number of records. */
+  readonly isCompacted: boolean
   /** The time that orders the partitions' records, and that a range means. */
   readonly clock: 'stored' | 'producer'
+}
+
+/** Whether the broker selects the records. */
+export function isSearch({ key, filter }: TailQuery): boolean {
+  return key !== '' || filter !== ''
 }
 
 /** Undefined unless the start position is a time. */
@@ -36,7 +45,7 @@ export interface TailView {
   readonly wantsFields: boolean
   /** Keeps the rows of a live tail in place, or pauses a search. */
   readonly isHeld: boolean
-  /** A tail that lists the oldest record first pauses once it has found this many. */
+  /** Reading the records that existed at the start pauses once it has found this many. */
   readonly wanted: number
 }
 
@@ -65,6 +74,14 @@ export interface KnownField {
   readonly example: string
 }
 
+export interface Reasons {
+  /** The size of the sample. */
+  readonly count: number
+  /** Its values that are not text. */
+  readonly binary: number
+  readonly misses: readonly Miss[]
+}
+
 export interface Snapshot {
   /** `reading` lasts until the records that existed at the start are read. */
   readonly phase: 'starting' | 'reading' | 'paused' | 'following' | 'ended'
@@ -76,17 +93,19 @@ export interface Snapshot {
   readonly length: number
   /** The number of older rows that have left the ring. */
   readonly dropped: number
-  /** Each record counts once, also across brokers. */
+  /** Each record counts once, also across brokers. In a search, these are the offsets that the broker has passed. */
   readonly received: number
   readonly matched: number
   /** The matches that have become rows. The others wait for their turn. */
   readonly found: number
   /** Records that are not in a range of the producers' times. */
   readonly outside: number
-  /** Values that are not text. */
-  readonly binary: number
-  /** Why no record has matched. */
-  readonly misses: readonly Miss[]
+  /** Set if a live list also reads backwards. Its records are in none of the counts above. */
+  readonly history: { readonly scanned: number; readonly found: number; readonly isDone: boolean } | undefined
+  /** The list has no room for the rest of its history. */
+  readonly isFull: boolean
+  /** Why no record has matched, as far as a sample shows. */
+  readonly reasons: Reasons | undefined
   /** The fields of a sample of the records, if the view wants them. */
   readonly fields: readonly KnownField[]
   /** Some producer's time is more than a second away from the time at which its record was stored. */
@@ -94,11 +113,10 @@ export interface Snapshot {
   /** The sum of the offsets at which reading began. */
   readonly startSum: number
   readonly skipped: number
-  /** The number of records between the start and the end, as of the start. */
+  /** The number of records between the start and the end, as of the start. It shrinks as gaps are found. */
   readonly total: number
   /** Records that were found since the rows were held. */
   readonly missed: number
-  /** Undefined for the first second. */
-  readonly receivedPerSecond: number | undefined
-  readonly foundPerSecond: number | undefined
+  /** The rate of new records that match. Undefined for the first second. */
+  readonly perSecond: number | undefined
 }

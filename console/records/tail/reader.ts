@@ -1,12 +1,17 @@
 import type { Problem, Schemas } from '../../api/types.ts'
 import { Credit, each, exceeds, NOTHING, TWO_SECONDS, WINDOW } from './credit.ts'
-import type { GapRow, Received, TailQuery } from './messages.ts'
+import { isSearch, timeIn, type GapRow, type Received, type TailQuery } from './messages.ts'
 import type { Frame, Subscribe, Subscription, Subscriptions } from './subscriptions.ts'
 
 type Positions = readonly Schemas['SessionPosition'][]
 
 /** A live tail begins with about this many records, so that a quiet topic shows its latest ones. */
-const BACKLOG = { plain: 1_000, filtered: 5_000 }
+const BACKLOG = 1_000
+
+/** The last offsets may hold no record of such a query, so a `History` reads backwards instead. */
+export function needsHistory(query: TailQuery): boolean {
+  return query.from === undefined && (isSearch(query) || query.isCompacted)
+}
 
 /**
  * Reads each record of a query once, across any number of sockets. It first asks where the partitions end, with a
@@ -14,14 +19,20 @@ const BACKLOG = { plain: 1_000, filtered: 5_000 }
  */
 export class Reader {
   problem: Problem | undefined
-  /** The number of records between the start and the end. Undefined until both are known. */
+  /** The number of offsets between the start and the end. Undefined until both are known. */
   total: number | undefined
+  /** The offsets that it has passed, with or without a record. Those of gap rows do not count. */
+  passed = 0
+  /** The records that it has left out because their producer's time is not in the range. */
+  outside = 0
+  startCursor: string | undefined
   /** The sum of the offsets at which reading began. */
   startSum = 0
   readonly #query: TailQuery
+  readonly #producerRangeMs: readonly [from: number, to: number] | undefined
   readonly #subscriptions: Subscriptions
-  readonly #onItem: (item: Received | GapRow) => void
-  /** Only a live tail without a filter may leave records out. */
+  readonly #onItem: (item: Received | GapRow, isOutside?: boolean) => void
+  /** Only a live tail that is no search may leave records out. */
   readonly #maySkip: boolean
   readonly #credit: Credit
   readonly #next = new Map<number, number>()
@@ -31,11 +42,18 @@ export class Reader {
   #asking: Subscription | undefined
   #sinceCheck = NOTHING
 
-  constructor(query: TailQuery, subscriptions: Subscriptions, onItem: (item: Received | GapRow) => void) {
-    this.#query = query
+  constructor(
+    query: TailQuery,
+    subscriptions: Subscriptions,
+    onItem: (item: Received | GapRow, isOutside?: boolean) => void,
+  ) {
+    const fromMs = query.clock === 'producer' ? timeIn(query.from) : undefined
+    this.#producerRangeMs = fromMs === undefined ? undefined : [fromMs, timeIn(query.to) ?? Infinity]
+    // Brokers have no index of the producers' times, so such a range has to look at every record.
+    this.#query = fromMs === undefined ? query : { ...query, from: 'earliest', to: query.to && 'latest' }
     this.#subscriptions = subscriptions
     this.#onItem = onItem
-    this.#maySkip = query.from === undefined && query.filter === ''
+    this.#maySkip = query.from === undefined && !isSearch(query)
     this.#credit = new Credit(this.#maySkip)
   }
 
@@ -59,8 +77,8 @@ export class Reader {
         this.#ends = new Map(ends.map(({ partition, nextOffset }) => [partition, nextOffset]))
         this.open()
       })
-    const backlog = this.#maySkip ? BACKLOG.plain : BACKLOG.filtered
-    const from = this.#query.from ?? `-${Math.ceil(backlog / this.#ends.size)}`
+    const from =
+      this.#query.from ?? (needsHistory(this.#query) ? 'latest' : `-${Math.ceil(BACKLOG / this.#ends.size)}`)
     this.#read(this.#cursor === undefined ? { from } : { cursor: this.#cursor })
   }
 
@@ -77,7 +95,7 @@ export class Reader {
   }
 
   #subscribe(
-    start: Pick<Subscribe, 'from' | 'cursor' | 'credit'>,
+    start: Pick<Subscribe, 'from' | 'cursor' | 'selection' | 'credit'>,
     onFrame: (frame: Frame) => void,
   ): Subscription {
     const { topic, partition } = this.#query
@@ -100,13 +118,19 @@ export class Reader {
   #read(start: Pick<Subscribe, 'from' | 'cursor'>): void {
     this.#reading?.close()
     this.#credit.reset()
-    this.#reading = this.#subscribe({ ...start, credit: WINDOW }, (frame) => {
-      if (frame.type === 'error') return
-      this.#cursor = frame.cursor
-      if (frame.type === 'records') this.#receive(frame.records)
-      else if (frame.type === 'reset') this.#moveTo(frame.resumeFrom, 'trimmed')
-      else this.#moveTo(frame.positions, 'from' in start ? 'skipped' : 'trimmed')
-    })
+    const { key, filter } = this.#query
+    const selection = { ...(key !== '' && { keys: [key] }), ...(filter !== '' && { filter }) }
+    this.#reading = this.#subscribe(
+      { ...start, ...(isSearch(this.#query) && { selection }), credit: WINDOW },
+      (frame) => {
+        if (frame.type === 'error') return
+        this.#cursor = frame.cursor
+        this.startCursor ??= frame.cursor
+        if (frame.type === 'records') this.#receive(frame.records, frame.position)
+        else if (frame.type === 'reset') this.#moveTo(frame.resumeFrom, 'trimmed')
+        else this.#moveTo(frame.positions, 'from' in start ? 'skipped' : 'trimmed')
+      },
+    )
   }
 
   #moveTo(positions: Positions, gap: GapRow['gap']): void {
@@ -128,21 +152,41 @@ export class Reader {
     return distances.reduce((sum, distance) => sum + Math.max(0, distance), 0)
   }
 
-  #receive(records: readonly Received[]): void {
+  #receive(records: readonly Received[], end: Positions[number] | undefined): void {
     let bytes = 0
     for (const record of records) {
       const { partition, offset } = record
       bytes += creditBytesOf(record)
       // After a skip, a quiet partition sends its last record again.
       if (offset < (this.#next.get(partition) ?? 0)) continue
-      this.#next.set(partition, offset + 1)
-      if (this.#query.to === undefined || offset < (this.#ends?.get(partition) ?? 0)) this.#onItem(record)
+      this.#pass(partition, offset + 1)
+      if (offset >= this.#endOf(partition)) continue
+      const isOutside = this.#isOutside(record)
+      if (isOutside) this.outside++
+      this.#onItem(record, isOutside)
     }
+    if (end !== undefined) this.#pass(end.partition, end.nextOffset)
     const amount = { records: records.length, bytes }
     this.#credit.consumed(amount)
     this.#sinceCheck = each((unit) => this.#sinceCheck[unit] + amount[unit])
     if (this.#maySkip && this.#asking === undefined && exceeds(this.#sinceCheck, TWO_SECONDS))
       this.#skipIfFarBehind()
+  }
+
+  #endOf(partition: number): number {
+    return this.#query.to === undefined ? Infinity : (this.#ends?.get(partition) ?? 0)
+  }
+
+  #pass(partition: number, nextOffset: number): void {
+    const before = this.#next.get(partition) ?? 0
+    this.passed += Math.max(0, Math.min(nextOffset, this.#endOf(partition)) - before)
+    this.#next.set(partition, Math.max(before, nextOffset))
+  }
+
+  #isOutside({ timestamp }: Received): boolean {
+    if (this.#producerRangeMs === undefined) return false
+    const timeMs = Date.parse(timestamp)
+    return timeMs < this.#producerRangeMs[0] || timeMs >= this.#producerRangeMs[1]
   }
 
   /** The last record of each partition is still read, so that a burst that has ended leaves something to see. */

@@ -29,13 +29,16 @@ export function timesOf({ timestamp, appendedAt }: Received): Pick<RecordRow, 's
   return { storedMs: appendedAt === undefined ? producerMs : Date.parse(appendedAt), producerMs }
 }
 
+export function bytesOfBase64(base64: string): Uint8Array {
+  return Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))
+}
+
 export function searchable(record: Received): Searchable {
-  const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))
   return new Searchable({
-    key: record.keyBase64 === undefined ? record.key : bytesOf(record.keyBase64),
+    key: record.keyBase64 === undefined ? record.key : bytesOfBase64(record.keyBase64),
     headers: headersOf(record).map(({ name, text, base64 }) => [
       name,
-      base64 === undefined ? text : bytesOf(base64),
+      base64 === undefined ? text : bytesOfBase64(base64),
     ]),
     value: record.value,
   })

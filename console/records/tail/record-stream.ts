@@ -1,4 +1,5 @@
 import type { Problem } from '../../api/types.ts'
+import { problemIn } from '../../api/problem.ts'
 import type { Stream, StreamLink } from '../../api/stream-protocol.ts'
 import { rasterType, textOf } from '../values/bytes.ts'
 import { formatValue, HEAD_BYTES, type Block } from '../values/format.ts'
@@ -62,6 +63,11 @@ export function recordStream(
     const { value } = record
     link.post(shown(record, presentation, () => (tree ??= new Tree(textOf(value)))))
   }
+  /** A subscription just goes on with the next record. A request for this one says why it is gone. */
+  const explainGap = (): void =>
+    void link
+      .get(`/v1/topics/${topic}/partitions/${partition}/records/${offset}`)
+      .catch((error: unknown) => link.post({ problem: problemIn(error) }))
   const start = (): void => {
     subscriptions.forget()
     close()
@@ -73,7 +79,8 @@ export function recordStream(
         if (frame.problem.retryable) retry = setTimeout(start, RETRY_MS)
       } else if (frame.type === 'records') {
         close()
-        record = frame.records[0]!
+        if (frame.records[0]?.offset === offset) record = frame.records[0]
+        else explainGap()
         post()
       }
     })

@@ -6,9 +6,17 @@ import type { Received } from './messages.ts'
 export type Frame =
   | Schemas['SubscribedFrame' | 'ResetFrame']
   | { readonly type: 'error'; readonly problem: Problem }
-  | { readonly type: 'records'; readonly cursor: string; readonly records: readonly Received[] }
+  | {
+      readonly type: 'records'
+      readonly cursor: string
+      readonly position?: Schemas['SessionPosition']
+      readonly records: readonly Received[]
+    }
 
-export type Subscribe = Pick<Schemas['SubscribeFrame'], 'topic' | 'partitions' | 'from' | 'cursor' | 'credit'>
+export type Subscribe = Pick<
+  Schemas['SubscribeFrame'],
+  'topic' | 'partitions' | 'from' | 'cursor' | 'selection' | 'credit'
+>
 
 /** It receives nothing after `close`, not even the frames that were on their way. */
 export interface Subscription {
@@ -51,6 +59,6 @@ export class Subscriptions {
     const records = (frame['records'] as Schemas['BinaryRecord'][]).map((record) =>
       Object.assign(record, { value: values.subarray(end, (end += record.size ?? 0)) }),
     )
-    listener?.({ type: 'records', cursor: frame['cursor'] as string, records })
+    listener?.({ ...(frame as Extract<Frame, { type: 'records' }>), records })
   }
 }

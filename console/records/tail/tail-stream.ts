@@ -13,7 +13,7 @@ export function tailStream(
   link: StreamLink<Snapshot>,
 ): Stream<TailView> {
   const subscriptions = new Subscriptions(link)
-  let tail = new Tail(request.query, request.view, subscriptions)
+  let tail = new Tail(request.query, request.view, subscriptions, link.get)
   let posted = ''
   let hasCaughtUp = false
   let found = 0
@@ -43,8 +43,8 @@ export function tailStream(
     },
     onCommand(view) {
       if (!tail.canShow(view)) {
-        tail.reader.close()
-        tail = new Tail(request.query, view, subscriptions)
+        tail.close()
+        tail = new Tail(request.query, view, subscriptions, link.get)
         tail.reader.open()
       }
       tail.show(view)
@@ -52,7 +52,7 @@ export function tailStream(
     },
     close() {
       clearTimeout(timer)
-      tail.reader.close()
+      tail.close()
     },
   }
 }

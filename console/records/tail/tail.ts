@@ -1,16 +1,29 @@
+import type { Term } from '../../../src/base/filter/parse.ts'
 import { commonNames, fits, measure, type Column } from '../values/columns.ts'
+import { termsOf } from '../values/terms.ts'
+import { History } from './history.ts'
 import { TimeMerge } from './merge.ts'
-import type { GapRow, Received, Snapshot, TailQuery, TailView } from './messages.ts'
-import { Reader } from './reader.ts'
+import {
+  isSearch,
+  type GapRow,
+  type Received,
+  type Snapshot,
+  type TailQuery,
+  type TailView,
+} from './messages.ts'
+import type { Get } from './pages.ts'
+import { needsHistory, Reader } from './reader.ts'
 import { Ring } from './ring.ts'
 import { timesOf } from './received.ts'
 import { entryOf, membersOf, rowOf, type Entry } from './rows.ts'
-import { Search } from './search.ts'
+import { Sample } from './sample.ts'
 import type { Subscriptions } from './subscriptions.ts'
 
 const RING_ROWS = 5_000
 const RATE_WINDOW_MS = 3_000
 const RETRY_MS = 1_000
+/** A search learns no times from a partition without matches, so the matches of the others wait only this long. */
+const MERGE_WAIT_MS = 2_000
 /** Many producers set the current time. That is no reason for a second column. */
 const SAME_TIME_MS = 1_000
 
@@ -18,24 +31,39 @@ const SAME_TIME_MS = 1_000
 export class Tail {
   readonly reader: Reader
   readonly #query: TailQuery
-  readonly #search: Search
+  readonly #terms: readonly Term[]
+  readonly #get: Get
+  readonly #sample = new Sample()
+  readonly #history: History | undefined
+  /** The rows of the history, the newest first. They follow those of the ring. */
+  readonly #older: Entry[] = []
   readonly #merge = new TimeMerge<Entry>()
   readonly #ring = new Ring<Entry | GapRow>(RING_ROWS)
-  readonly #counts = { found: 0, skipped: 0 }
-  #samples: { readonly atMs: number; readonly received: number; readonly matched: number }[] = []
+  readonly #counts = { matched: 0, found: 0, skipped: 0 }
+  #samples: { readonly atMs: number; readonly count: number }[] = []
   #view: TailView
   #held: { readonly ring: Ring<Entry | GapRow>; readonly found: number } | undefined
   #columns: Column[] = []
   #retryAtMs = 0
+  #mergedAtMs = 0
+  #isSuspended = false
   #hasTwoTimes = false
   /** The columns that every entry of a long value has kept. Undefined until there is such an entry. */
   #kept: readonly string[] | undefined
 
-  constructor(query: TailQuery, view: TailView, subscriptions: Subscriptions) {
-    this.#search = new Search(query)
+  constructor(query: TailQuery, view: TailView, subscriptions: Subscriptions, get: Get) {
+    this.#terms = termsOf(query.filter)
+    this.#get = get
     this.#query = query
     this.#view = view
-    this.reader = new Reader(this.#search.reading, subscriptions, (item) => this.#add(item))
+    this.reader = new Reader(query, subscriptions, (item, isOutside) => this.#add(item, isOutside))
+    if (needsHistory(query))
+      this.#history = new History(query, get, (record) => this.#older.push(this.#entryOf(record)))
+  }
+
+  close(): void {
+    this.reader.close()
+    this.#history?.stop()
   }
 
   /** False if a new column needs parts of long values that the ring has not kept. Then the records must be read again. */
@@ -47,7 +75,7 @@ export class Tail {
   show(view: TailView): void {
     this.#view = view
     if (!view.isHeld || !this.#isLive) this.#held = undefined
-    else if (this.#counts.found > 0 && this.reader.isCaughtUp)
+    else if (this.#counts.found + this.#older.length > 0 && this.reader.isCaughtUp)
       this.#held ??= { ring: this.#ring.copy(), found: this.#counts.found }
   }
 
@@ -64,13 +92,23 @@ export class Tail {
     const { behind } = this.reader
     if (behind.length > 0) this.#release(behind)
     if (!this.#isPaused) this.reader.grant(nowMs)
+    const wanted = this.#isFull ? 0 : Math.min(RING_ROWS, this.#view.wanted)
+    this.#history?.advance(nowMs, wanted, this.reader.startCursor)
+  }
+
+  /** Once rows have left the ring, the history would no longer continue the list. */
+  get #isFull(): boolean {
+    return this.#history?.isDone === false && (this.#older.length >= RING_ROWS || this.#ring.droppedCount > 0)
   }
 
   /** Call this several times a second. It returns what the page should show now. */
   tick(nowMs: number): Snapshot {
-    const { behind, problem, total, isCaughtUp } = this.reader
+    const { behind, problem, total, isCaughtUp, passed, outside, startSum } = this.reader
+    const [query, history] = [this.#query, this.#history]
+    if (this.#merge.size === 0) this.#mergedAtMs = nowMs
+    const isOverdue = isSearch(query) && nowMs - this.#mergedAtMs > MERGE_WAIT_MS
     // A stopped search shows all that it has found.
-    this.#release(this.#view.isHeld && !this.#isLive ? [] : behind)
+    this.#release(isOverdue || (this.#view.isHeld && !this.#isLive) ? [] : behind)
     this.advance(nowMs)
     // A tail that is held from its start first gets its rows.
     this.show(this.#view)
@@ -79,40 +117,66 @@ export class Tail {
       this.reader.open()
     }
     const isDone = isCaughtUp && this.#merge.size === 0
-    const hasEnded = isDone && this.#query.to !== undefined
-    if (hasEnded) this.reader.close()
-    const running = isDone ? 'following' : this.#isPaused ? 'paused' : 'reading'
-    const { found, skipped } = this.#counts
+    const hasEnded = isDone && query.to !== undefined
+    // A broker scans without credit for as long as nothing matches.
+    const isSuspended = hasEnded || (isSearch(query) && this.#isPaused)
+    if (isSuspended) this.reader.close()
+    else if (this.#isSuspended) this.reader.open()
+    this.#isSuspended = isSuspended
+    const running =
+      isDone && history?.isDone !== false
+        ? 'following'
+        : (history?.isPaused ?? this.#isPaused)
+          ? 'paused'
+          : 'reading'
+    const { matched, found, skipped } = this.#counts
+    const isMiss =
+      query.filter !== '' &&
+      total !== undefined &&
+      running !== 'reading' &&
+      matched + this.#older.length === 0
+    if (isMiss) this.#sample.explain(this.#get, query)
+    const received = isSearch(query) ? passed : matched + outside
     return {
       phase: total === undefined ? 'starting' : hasEnded ? 'ended' : running,
-      problem,
-      ...this.#search.counts,
-      misses: isDone || this.#isPaused ? this.#search.misses : [],
-      fields: this.#view.wantsFields ? this.#search.fields : [],
+      problem: problem ?? history?.problem,
+      received,
+      matched,
+      outside,
+      history: history && { scanned: history.scanned, found: history.found, isDone: history.isDone },
+      isFull: this.#isFull,
+      reasons: isMiss ? this.#sample.reasons : undefined,
+      fields: this.#view.wantsFields ? this.#sample.fields : [],
       hasTwoTimes: this.#hasTwoTimes,
-      startSum: this.reader.startSum,
+      startSum,
       found,
       skipped,
-      total: total ?? 0,
+      total: Math.max(0, (total ?? 0) - (passed - received)),
       missed: found - (this.#held?.found ?? found),
-      ...this.#rates(nowMs, isCaughtUp),
+      perSecond: this.#rate(nowMs, isCaughtUp),
       ...this.#window(),
     }
   }
 
-  #add(item: Received | GapRow): void {
+  #add(item: Received | GapRow, isOutside = false): void {
     if ('gap' in item) {
       this.#release([])
       this.#ring.push(item)
       this.#counts.skipped += item.count
       return
     }
-    const { storedMs, producerMs } = timesOf(item)
-    if (Math.abs(storedMs - producerMs) > SAME_TIME_MS) this.#hasTwoTimes = true
+    if (!isOutside) this.#counts.matched++
+    const timeMs = timesOf(item)[this.#query.clock === 'producer' ? 'producerMs' : 'storedMs']
+    this.#merge.add(item.partition, timeMs, isOutside ? undefined : this.#entryOf(item))
+  }
+
+  #entryOf(record: Received): Entry {
     const chosen = this.#view.columns === 'automatic' ? [] : this.#view.columns
-    const entry = this.#search.finds(item) ? entryOf(item, this.#search.terms, chosen) : undefined
-    if (entry?.beyond) this.#kept = chosen
-    this.#merge.add(item.partition, this.#query.clock === 'producer' ? producerMs : storedMs, entry)
+    const entry = entryOf(record, this.#terms, chosen)
+    if (Math.abs(entry.storedMs - entry.producerMs) > SAME_TIME_MS) this.#hasTwoTimes = true
+    if (entry.beyond) this.#kept = chosen
+    this.#sample.addListed(record)
+    return entry
   }
 
   #release(behind: readonly number[]): void {
@@ -124,26 +188,27 @@ export class Tail {
   }
 
   /** The records that existed at the start do not count. */
-  #rates(atMs: number, isCaughtUp: boolean): Pick<Snapshot, 'receivedPerSecond' | 'foundPerSecond'> {
-    const { received, matched } = this.#search.counts
+  #rate(atMs: number, isCaughtUp: boolean): number | undefined {
     const last = this.#samples.at(-1)
     if (isCaughtUp && (last === undefined || atMs - last.atMs >= 1_000)) {
       const recent = this.#samples.filter((sample) => atMs - sample.atMs <= RATE_WINDOW_MS + 500)
-      this.#samples = [...recent, { atMs, received: received + this.#counts.skipped, matched }]
+      this.#samples = [...recent, { atMs, count: this.#counts.matched + this.#counts.skipped }]
     }
     const [from, to] = [this.#samples[0], this.#samples.at(-1)]
-    const rateOf = (name: 'received' | 'matched') =>
-      from && to && from !== to ? ((to[name] - from[name]) * 1_000) / (to.atMs - from.atMs) : undefined
-    return { receivedPerSecond: rateOf('received'), foundPerSecond: rateOf('matched') }
+    return from && to && from !== to ? ((to.count - from.count) * 1_000) / (to.atMs - from.atMs) : undefined
   }
 
   #window(): Pick<Snapshot, 'first' | 'rows' | 'columns' | 'length' | 'dropped'> {
     const ring = this.#held?.ring ?? this.#ring
-    const { length, droppedCount } = ring
+    const { droppedCount } = ring
+    const length = ring.length + (droppedCount === 0 ? this.#older.length : 0)
     const { count, columns } = this.#view
     const first = Math.max(0, Math.min(this.#view.first - (this.#isLive ? 0 : droppedCount), length - count))
-    const items = Array.from({ length: Math.min(count, length) }, (_, index) =>
-      ring.at(this.#isLive ? length - 1 - first - index : first + index)!,
+    const items = Array.from(
+      { length: Math.min(count, length) },
+      (_, index) =>
+        ring.at(this.#isLive ? ring.length - 1 - first - index : first + index) ??
+        this.#older[first + index - ring.length]!,
     )
     const isChosen = columns !== 'automatic'
     const values = items.map((item) =>
@@ -157,7 +222,7 @@ export class Tail {
     this.#columns = measure(names, fitting, this.#columns)
     const rows = items.map((item, index) => {
       const cells = fitting[index] && names.map((name) => fitting[index]!.get(name) ?? [])
-      return 'gap' in item ? item : rowOf(item, cells, this.#search.terms)
+      return 'gap' in item ? item : rowOf(item, cells, this.#terms)
     })
     return { first, rows, columns: this.#columns, length, dropped: droppedCount }
   }

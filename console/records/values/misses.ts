@@ -8,9 +8,6 @@ import type { Searchable } from '../../../src/base/filter/searchable.ts'
 
 const EXAMPLES_MAX = 4
 const EXAMPLE_CHARACTERS_MAX = 40
-/** Looking for a reason costs several times as much as searching, so a long search looks only at a sample. */
-const THOROUGH_RECORDS = 5_000
-const SAMPLE_EVERY = 20
 
 /** A term that no record has met. */
 export interface Miss {
@@ -27,20 +24,16 @@ export interface Miss {
 /** Finds out why a filter matches nothing: which of its terms no record meets, and what records have instead. */
 export class Misses {
   #open: { term: Term; examples: Set<string>; others: readonly Term[]; instead?: string | undefined }[]
-  #count = 0
 
   constructor(terms: readonly Term[]) {
     this.#open = terms.map((term) => ({ term, examples: new Set(), others: looserTerms(term) }))
   }
 
-  /** Call this for every record, until one matches the whole filter. */
   add(record: Searchable): void {
-    // Looking at a huge record once more could exceed its limit of steps.
-    if (record.steps.count > RECORD_STEPS_MAX / 100) return
-    const isSample = this.#count++ < THOROUGH_RECORDS || this.#count % SAMPLE_EVERY === 0
     this.#open = this.#open.filter(({ term }) => !matchesFilter([term], record))
     for (const miss of this.#open) {
-      if (!isSample && miss.examples.size > 0) continue
+      // Looking at a huge record once more could exceed its limit of steps.
+      if (record.steps.count > RECORD_STEPS_MAX / 10) return
       someValue(miss.term, record, (value) => {
         if (miss.examples.size < EXAMPLES_MAX)
           miss.examples.add(
@@ -48,7 +41,7 @@ export class Misses {
           )
         return false
       })
-      if (isSample) miss.instead ??= miss.others.find((other) => matchesFilter([other], record))?.source
+      miss.instead ??= miss.others.find((other) => matchesFilter([other], record))?.source
     }
   }
 

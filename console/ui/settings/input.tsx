@@ -7,6 +7,7 @@ import { mistakeIn, settingOf, valueText, type SettingName, type SettingValue } 
 const INSTEAD_OF_NULL: Partial<Record<SettingName, readonly [string, SettingValue]>> = {
   retentionMs: ['up to', 7 * 86_400_000],
   retentionBytes: ['up to', 1e9],
+  compactWithinMs: ['within', 86_400_000],
   minInSync: ['at least', 2],
   attemptsMax: ['at most', 5],
   deadLetterTopic: ['copy them to', ''],

@@ -25,7 +25,7 @@ export function unitsOf(name: string): readonly Unit[] {
 
 /** The largest unit that gives a whole number, because a setting must never appear rounded. */
 export function unitFor(name: string, value: number): Unit {
-  return unitsOf(name).findLast(([, size]) => value % size === 0)!
+  return unitsOf(name).findLast(([, size]) => value % size === 0 && (value > 0 || size === 1))!
 }
 
 /** 7 days, 1 hour, 90 seconds, 1 MiB, 1,000 */

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 
 import type { Received } from '../../../console/records/tail/messages.ts'
 import { searchable } from '../../../console/records/tail/received.ts'
-import { Search } from '../../../console/records/tail/search.ts'
+import { Misses } from '../../../console/records/values/misses.ts'
 import { parseFilter, type Term } from '../../../src/base/filter/parse.ts'
 import { termFor } from '../../../console/records/values/terms.ts'
 import { jsonTokens } from '../../../console/records/values/json.ts'
@@ -148,16 +148,11 @@ test('"Filter by this" finds its record, whatever the name and the value are', (
 
 test('a search without a match names the term, what records have, and what may have been meant', () => {
   const missesOf = (filter: string) => {
-    const search = new Search({
-      topic: 't',
-      partition: 0,
-      from: 'earliest',
-      to: undefined,
-      clock: 'stored',
-      filter,
-    })
-    for (const record of [RECORD, recordOf('{"origin":"PHX"}')]) assert.ok(!search.finds(record), filter)
-    return search.misses.map(({ source, examples, instead }) => [source, examples, instead])
+    const misses = new Misses(termsOf(filter))
+    for (const record of [RECORD, recordOf('{"origin":"PHX"}')]) misses.add(searchable(record))
+    return misses
+      .list(['delay', 'origin', 'crew.name'])
+      .map(({ source, examples, instead }) => [source, examples, instead])
   }
   assert.deepEqual(missesOf('delay>1 orign:ORD'), [['orign:ORD', [], 'origin:ORD']])
   assert.deepEqual(missesOf('origin:LAX'), [['origin:LAX', ['ORD', 'PHX'], undefined]])

@@ -6,9 +6,11 @@ import { WebSocket } from 'ws'
 import { timePosition } from '../../../console/records/address.ts'
 import { exportStream, type ExportProgress } from '../../../console/records/tail/export-stream.ts'
 import type { RecordRow, Snapshot, TailQuery, TailView } from '../../../console/records/tail/messages.ts'
+import { recordStream } from '../../../console/records/tail/record-stream.ts'
 import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
 import { Tail } from '../../../console/records/tail/tail.ts'
 import type { Frame, Stream } from '../../../console/api/stream-protocol.ts'
+import { get } from '../../../console/worker/get.ts'
 import { ask } from '../../system/browser/support/sample-data.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
 import { within } from '../../support/eventually.ts'
@@ -22,7 +24,15 @@ const VIEW: TailView = {
   wanted: 500,
 }
 
-const QUERY = { partition: undefined, from: undefined, to: undefined, filter: '', clock: 'producer' } as const
+const QUERY = {
+  partition: undefined,
+  from: undefined,
+  to: undefined,
+  key: '',
+  filter: '',
+  isCompacted: false,
+  clock: 'producer',
+} as const
 
 /** The worker's socket, for one stream. */
 function sessionFor(t: TestContext, url: string, onFrame: Stream<never>['onFrame']) {
@@ -46,7 +56,11 @@ function sessionFor(t: TestContext, url: string, onFrame: Stream<never>['onFrame
   }
   const disconnect = () => socket.removeAllListeners('message').terminate()
   t.after(disconnect)
-  return { link: { send }, connect, disconnect }
+  return {
+    link: { send, get: (path: string) => get({ url, caller: undefined, token: undefined }, path) },
+    connect,
+    disconnect,
+  }
 }
 
 /** Runs a tail as the worker does, but each look at it is one tick of virtual time. */
@@ -57,7 +71,8 @@ async function openTail(t: TestContext, url: string, query: Partial<TailQuery> &
     tail.advance(nowMs)
   })
   const subscriptions = new Subscriptions(link)
-  const tail = new Tail({ ...QUERY, ...query }, VIEW, subscriptions)
+  const tail = new Tail({ ...QUERY, ...query }, VIEW, subscriptions, link.get)
+  t.after(() => tail.close())
   const connect = async () => {
     await session.connect()
     subscriptions.forget()
@@ -131,8 +146,8 @@ test('the tail of a topic', async (t) => {
     const { received, skipped, rows } = await plain.until((counts) => counts.found + counts.skipped >= 30_000)
     assert.equal(received + skipped, 30_000)
     assert.deepEqual(rows[3], { gap: 'skipped', count: skipped })
-    const searched = await filtered.until((counts) => counts.received >= 30_000)
-    assert.deepEqual([searched.received, searched.found, searched.skipped], [30_000, 29, 0])
+    const searched = await filtered.until(({ found }) => found === 29)
+    assert.equal(searched.skipped, 0)
   })
 
   await t.test('reads from the start in pages, with the partitions merged by time', async (t) => {
@@ -162,15 +177,63 @@ test('the tail of a topic', async (t) => {
     assert.deepEqual([producerMs, (await again.until(({ phase }) => phase === 'ended')).found], [100, 1])
   })
 
+  await t.test('a live search goes backwards through the whole topic, a page at a time', async (t) => {
+    const rare = await (
+      await openTail(t, url, { topic: 'flood', filter: 'n:7' })
+    ).until(({ phase }) => phase === 'following')
+    assert.deepEqual([numbersOf(rare), rare.history?.isDone, rare.hasTwoTimes], [[7], true, true])
+    assert.ok(rare.history!.scanned >= 30_000)
+    const tail = await openTail(t, url, { topic: 'flood', partition: 0, filter: 'n>=3' })
+    const page = await tail.until(({ phase }) => phase === 'paused')
+    assert.deepEqual([page.length, numbersOf(page)], [500, range(29_997, 59, -3)])
+    tail.look({ wanted: 1_000, first: 490 })
+    assert.deepEqual(
+      numbersOf(await tail.until(({ length }) => length === 1_000)),
+      range(29_997 - 3 * 490, 59, -3),
+    )
+  })
+
+  await t.test('a search from the start ends without a match, and a sample says why', async (t) => {
+    const tail = await openTail(t, url, { topic: 'flood', from: 'earliest', to: 'latest', filter: 'n:x' })
+    const { phase, received, reasons } = await tail.until((snapshot) => snapshot.reasons !== undefined)
+    assert.deepEqual(
+      [phase, received, reasons?.count, reasons?.misses[0]?.source],
+      ['ended', 30_000, 500, 'n:x'],
+    )
+  })
+
   await t.test(
-    'a live search knows what it has left out, and a paused one all that it has found',
+    'a compacted topic is listed in both directions, and a removed record is not replaced',
     async (t) => {
-      const live = await openTail(t, url, { topic: 'flood', filter: 'n:7' })
-      const { received, startSum, found } = await live.until(({ phase }) => phase === 'following')
-      assert.deepEqual([received + startSum, found], [30_000, 0])
-      const all = await openTail(t, url, { topic: 'flood', from: 'earliest', filter: 'n>=0' })
-      const paused = await all.until(({ phase }) => phase === 'paused')
-      assert.deepEqual([paused.found, paused.matched], [500, paused.received])
+      const config = { cleanup: 'compact', compactWithinMs: 1_000, tombstoneMs: 1_000 }
+      await ask(url, 'PUT /v1/topics/state', { replicationFactor: 1, config })
+      const records = [...['a', 'b', 'a', 'c', 'c'].map((key, n) => ({ key, value: { n } })), { key: 'c' }]
+      await ask(url, 'POST /v1/topics/state/batches', { records })
+      await within(60_000, async () =>
+        assert.match(await (await fetch(`${url}/v1/topics/state/records`)).text(), /"n":2\}\}\]/),
+      )
+      const query = { topic: 'state', isCompacted: true }
+      const isDone = ({ phase }: Snapshot) => phase === 'following'
+      const forwards = await (await openTail(t, url, { ...query, from: 'earliest' })).until(isDone)
+      assert.deepEqual([numbersOf(forwards), forwards.total], [[1, 2], 2])
+      assert.deepEqual(numbersOf(await (await openTail(t, url, query)).until(isDone)), [2, 1])
+      const ofKey = await openTail(t, url, { ...query, key: 'b' })
+      await ofKey.until(isDone)
+      await ask(url, 'POST /v1/topics/state/batches', {
+        records: ['a', 'b'].map((key) => ({ key, value: { n: 9 } })),
+      })
+      assert.deepEqual(numbersOf(await ofKey.until(({ length }) => length === 2)), [9, 1])
+
+      const { link, connect } = sessionFor(t, url, (...frame) => stream.onFrame(...frame))
+      const updates: object[] = []
+      const presentation = { notation: undefined, more: 0, toggled: [] }
+      const stream = recordStream(
+        { topic: 'state', partition: 0, offset: 0, presentation },
+        { ...link, post: (update) => updates.push(update) },
+      )
+      await connect()
+      stream.start()
+      await within(20_000, () => assert.match(JSON.stringify(updates), /^\[\{"problem".*record-removed/))
     },
   )
 

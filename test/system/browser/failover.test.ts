@@ -29,14 +29,14 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
     async () => {
       await page.getByRole('button', { name: /^Live/ }).waitFor()
       await produce(0)
-      await page.getByText(/^1,000 records received/).waitFor()
+      await page.getByText(/^All records searched, [1-9]\d* found/).waitFor()
       for (let first = BATCH; first < all.length; first += BATCH) {
         const produced = produce(first)
         if (first === all.length / 2) cluster.kill('1')
         await produced
       }
       const late = all.filter(({ delay }) => delay > 60).length.toLocaleString('en')
-      await page.getByText(`20,000 records received, ${late} found`).waitFor()
+      await page.getByText(`All records searched, ${late} found`).waitFor()
       await page.getByText(/^Broker 1 does not respond. This page continues with broker [23].$/).waitFor()
     },
   )
@@ -52,7 +52,8 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
     await page.route('**/v1/topics/flights', (route) => route.continue({ url: address }), { times: 1 })
     await once(broken, 'request')
     await page.waitForResponse('**/v1/topics/flights')
-    await page.getByText('20,000 records received').waitFor()
+    // A new tail would search backwards, and pause after 500 matches.
+    await page.getByText(/^All records searched, [\d,]{3,} found$/).waitFor()
   })
 
   await t.test('screens that were not opened before still work, and tell of the failover', async () => {

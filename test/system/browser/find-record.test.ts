@@ -53,12 +53,19 @@ test('finding a record', WITH_BROWSER, async (t) => {
   const panel = page.getByRole('complementary', { name: 'Record' })
   const dialog = page.getByRole('dialog')
 
-  await t.test('a live search says what it has not searched', async () => {
+  await t.test('a live search covers the whole topic, by key or by filter', async () => {
+    const key = page.getByRole('textbox', { name: 'Key' })
+    await key.fill('ORDER-4011')
+    await key.press('Enter')
+    await page.getByText('A key must be exactly').waitFor()
+    await key.fill('order-4012')
+    await key.press('Enter')
+    await rows.getByText('order-4012').waitFor()
+    await page.goBack()
+    await page.goBack()
     await filter.fill('orderid:4011')
-    await page.getByText('No match among the latest records').waitFor()
-    await page.getByText('200 older records are not searched').waitFor()
-    await press('Search the whole topic')
-    await page.getByText(/^5,200 records searched, 1 found/).waitFor()
+    await rows.locator('mark').getByText('4011').waitFor()
+    await page.getByText('All records searched, 1 found').waitFor()
   })
 
   await t.test('a column shows a field from the end of a long value, which begins folded', async () => {
@@ -103,7 +110,7 @@ test('finding a record', WITH_BROWSER, async (t) => {
     assert.deepEqual(before.columns, ['customer.address.city'])
     assert.deepEqual(await accessibilityFindings(page), [])
     await press('Filter by this orderId')
-    await page.getByText(/in the range, 1 found$/).waitFor()
+    await page.getByText(/searched, 1 found$/).waitFor()
     assert.match(await filter.inputValue(), /^customer\.name:jurgen\* orderId:\d+$/)
     await page.goBack()
     await within(WAIT_MS, async () => assert.deepEqual(await state(), before))

@@ -90,7 +90,7 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
       await page.getByText('Write the field directly before >').waitFor()
       await page.getByRole('textbox', { name: 'Filter' }).fill('id:12345678901234567890 header.traceid:grüße')
       await page.keyboard.press('Enter')
-      await page.getByText('309 records received, 2 found').waitFor()
+      await page.getByText('All records searched, 2 found').waitFor()
       assert.equal(await rowsOf(page).first().locator('mark').innerText(), '12345678901234567890')
       await within(WAIT_MS, async () => {
         await page.keyboard.press('j')
