@@ -196,7 +196,8 @@ function rankOf({ operationId }: Operation): number {
 async function fill(url: string): Promise<void> {
   assert.equal((await call(url, '/v1/topics/carts', json('PUT', { config: { keyIndex: true } }))).status, 201)
   const records = Array.from({ length: 120 }, (_, at) => ({ partition: 0, text: `order ${at}` }))
-  assert.equal((await call(url, '/v1/topics/orders/batches', json('POST', { records }))).status, 201)
+  for (const topic of ['orders', 'carts'])
+    assert.equal((await call(url, `/v1/topics/${topic}/batches`, json('POST', { records }))).status, 201)
 }
 
 async function firstPiece(response: Response): Promise<string> {
