@@ -846,6 +846,7 @@ components:
           enum:
             - cluster
             - paxos
+            - topics
           description: The feed to watch.
         topic:
           type: string
@@ -863,6 +864,11 @@ components:
           minimum: 1
           maximum: 999999999999999
           description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
+        pattern:
+          type: string
+          maxLength: 250
+          description: "For the feed `topics`: a name, or a prefix and `*`, as in a grant."
+          example: orders-*
         after:
           type: string
           maxLength: 1024
@@ -1039,6 +1045,8 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/SessionRecord"
+        position:
+          $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
           description: The position after this frame. Omitted only for a group.
@@ -1066,7 +1074,7 @@ components:
         - epoch
         - records
       additionalProperties: false
-      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match.
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match. If the frame ends with such a range, `position` says where that ends.
     SessionRecord:
       type: object
       properties:
@@ -1091,6 +1099,11 @@ components:
           type: string
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: "Only with `order=newest`: the time of the append, if `timestamp` is another."
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
@@ -1637,7 +1650,7 @@ components:
             $ref: "#/components/schemas/FeedEvent"
         cursor:
           type: string
-          description: The position after these events. Omitted if more follow at once, and by the `paxos` feed.
+          description: The position after these events. Omitted if more follow at once, and by the feeds `paxos` and `topics`.
       required:
         - type
         - sid
@@ -1816,6 +1829,10 @@ components:
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
         key:
           type: string
         keyBase64:
@@ -1855,10 +1872,6 @@ components:
           maximum: 9007199254740991
           description: Bytes of the value, which follows the header; a tombstone has none.
           format: int64
-        appendedAt:
-          type: string
-          format: date-time
-          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
         headerList:
           type: array
           items:
@@ -2555,6 +2568,29 @@ components:
         - atMs
         - broker
       additionalProperties: false
+    TopicsEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - topics
+        time:
+          type: string
+          format: date-time
+          description: When the broker made the list.
+          example: 2026-01-31T12:00:00.000Z
+        topics:
+          type: array
+          items:
+            type: string
+          description: Their names, in order. At most 1000.
+      required:
+        - type
+        - time
+        - topics
+      additionalProperties: false
+      description: All topics that match the pattern and that the caller may read. It is the first event, and is sent again whenever the list changes.
     TopicList:
       type: object
       properties:
@@ -3100,6 +3136,11 @@ components:
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: "Only with `order=newest`: the time of the append, if `timestamp` is another."
+          example: 2026-01-31T12:00:00.000Z
         key:
           type: string
         keyBase64:
@@ -3546,6 +3587,11 @@ components:
           type: string
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: "Only with `order=newest`: the time of the append, if `timestamp` is another."
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
@@ -4561,6 +4607,11 @@ components:
           type: string
           format: date-time
           description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        appendedAt:
+          type: string
+          format: date-time
+          description: "Only with `order=newest`: the time of the append, if `timestamp` is another."
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string

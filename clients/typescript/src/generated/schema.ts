@@ -1808,7 +1808,7 @@ export interface components {
              * @description The feed to watch.
              * @enum {string}
              */
-            feed: "cluster" | "paxos";
+            feed: "cluster" | "paxos" | "topics";
             /**
              * @description The name of a topic.
              * @example orders
@@ -1821,6 +1821,11 @@ export interface components {
             partition?: number;
             /** @description Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt. */
             slot?: number;
+            /**
+             * @description For the feed `topics`: a name, or a prefix and `*`, as in a grant.
+             * @example orders-*
+             */
+            pattern?: string;
             /** @description The `cursor` of an earlier `events` frame, to continue after it. */
             after?: string;
         };
@@ -1911,7 +1916,7 @@ export interface components {
              */
             nextOffset: number;
         };
-        /** @description Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match. */
+        /** @description Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. A frame without records moves the cursor over a gap, or over records that do not match. If the frame ends with such a range, `position` says where that ends. */
         RecordsFrame: {
             /** @enum {string} */
             type: "records";
@@ -1926,6 +1931,7 @@ export interface components {
              */
             epoch: number;
             records: components["schemas"]["SessionRecord"][];
+            position?: components["schemas"]["SessionPosition"];
             /** @description The position after this frame. Omitted only for a group. */
             cursor?: string;
             /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
@@ -1966,6 +1972,12 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
+            /**
+             * Format: date-time
+             * @description Only with `order=newest`: the time of the append, if `timestamp` is another.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            appendedAt?: string;
             key?: string;
             /** @description Replaces `key` if the key is not UTF-8. */
             keyBase64?: string;
@@ -2274,7 +2286,7 @@ export interface components {
              */
             sid: string;
             events: components["schemas"]["FeedEvent"][];
-            /** @description The position after these events. Omitted if more follow at once, and by the `paxos` feed. */
+            /** @description The position after these events. Omitted if more follow at once, and by the feeds `paxos` and `topics`. */
             cursor?: string;
         };
         /** @description An event of a feed. Its type determines its other fields. */
@@ -2400,6 +2412,11 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
+            /**
+             * Format: date-time
+             * @description The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+             */
+            appendedAt?: string;
             key?: string;
             /** @description Replaces `key` if the key is not UTF-8. */
             keyBase64?: string;
@@ -2433,11 +2450,6 @@ export interface components {
              * @description Bytes of the value, which follows the header; a tombstone has none.
              */
             size?: number;
-            /**
-             * Format: date-time
-             * @description The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
-             */
-            appendedAt?: string;
             /** @description All headers in their order, if a name is repeated. Not sent to groups. */
             headerList?: components["schemas"]["ListedHeader"][];
         };
@@ -2888,6 +2900,19 @@ export interface components {
             /** @description The broker’s own trace is gone. This end of the message is known from the other, and its time is a guess. */
             inferred?: boolean;
         };
+        /** @description All topics that match the pattern and that the caller may read. It is the first event, and is sent again whenever the list changes. */
+        TopicsEvent: {
+            /** @enum {string} */
+            type: "topics";
+            /**
+             * Format: date-time
+             * @description When the broker made the list.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /** @description Their names, in order. At most 1000. */
+            topics: string[];
+        };
         TopicList: {
             items: components["schemas"]["TopicSummary"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
@@ -3251,6 +3276,12 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
+            /**
+             * Format: date-time
+             * @description Only with `order=newest`: the time of the append, if `timestamp` is another.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            appendedAt?: string;
             key?: string;
             /** @description Replaces `key` if the key is not UTF-8. */
             keyBase64?: string;
@@ -3538,6 +3569,12 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
+            /**
+             * Format: date-time
+             * @description Only with `order=newest`: the time of the append, if `timestamp` is another.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            appendedAt?: string;
             key?: string;
             /** @description Replaces `key` if the key is not UTF-8. */
             keyBase64?: string;
@@ -4173,6 +4210,12 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp?: string;
+            /**
+             * Format: date-time
+             * @description Only with `order=newest`: the time of the append, if `timestamp` is another.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            appendedAt?: string;
             key?: string;
             /** @description Replaces `key` if the key is not UTF-8. */
             keyBase64?: string;
