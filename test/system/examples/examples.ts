@@ -28,12 +28,32 @@ export function commandFor(language: Language, file: string): string[] {
   return language === 'curl' ? [file] : [resolve('clients', language, 'conformance/run.sh'), 'program', file]
 }
 
+/** A script that runs a program of examples/. */
+function scriptOf(language: Language, file: string): string {
+  const command = commandFor(language, 'source').map((word) => `'${word}'`)
+  return `cat > source <<'END'\n${readFileSync(file, 'utf8')}END\nexec sh ${command.join(' ')}`
+}
+
+/** The examples for record keys exist only in TypeScript. */
+export async function followKeyExamples(reader: Reader): Promise<void> {
+  const run = (name: string, pipe: string, shown: string) => {
+    const code = `${scriptOf('typescript', `examples/typescript/${name}.mjs`)}${pipe}\n`
+    return reader.follow({ language: 'sh', code, line: 1, shown })
+  }
+  await run(
+    'account',
+    '',
+    'booked: the balance is 100\nbooked: the balance is 28\nrefused: the balance is 28',
+  )
+  const [change] = /^curl .*discount$/m.exec(readFileSync('examples/README.md', 'utf8'))!
+  const changeAfterStart = ` | { read -r first; echo "$first"; ${change} >/dev/null; cat; }`
+  await run('configuration', changeAfterStart, 'the discount is 0 %\nthe discount is 15 %')
+}
+
 /** Runs the programs of examples/ in order, on the cluster as the reader has left it. */
 export async function followExamples(reader: Reader, language: Language): Promise<void> {
   for (const [name, shown] of Object.entries(language === 'curl' ? CURL_OUTPUTS : OUTPUTS)) {
-    const source = readFileSync(exampleFile(language, name as ExampleName), 'utf8')
-    const command = commandFor(language, 'source').map((word) => `'${word}'`)
-    const code = `cat > source <<'END'\n${source}END\nexec sh ${command.join(' ')}\n`
+    const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}\n`
     await reader.follow({ language: 'sh', code, line: 1, shown })
   }
 }
