@@ -1,6 +1,7 @@
 // Turns the errors of the client library into messages, hints and exit codes.
 import { NoResponse, SynodProblem, type Problem } from '../../../clients/typescript/src/client.ts'
 import { reasonOf } from '../../../clients/typescript/src/reachability.ts'
+import { ERRORS } from '../../base/error-codes.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
 import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { variable } from './credentials.ts'
@@ -78,7 +79,7 @@ export function withHint(error: unknown, hints: Readonly<Record<string, string>>
 
 /** The broker's general hints about access are written for HTTP clients. */
 function hintOf({ code, scope, hint, retryAfterMs = 1_000 }: Problem): string {
-  if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && !hint.includes('synod issuer'))
+  if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && hint === ERRORS.forbidden.hint)
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`

@@ -102,7 +102,11 @@ export async function tail(name: string, options: TailOptions, output: Output): 
     return
   }
   if (isPattern || selection !== undefined) return subscribe(name, read, cluster, output, print)
-  const topic = await getTopic(cluster, name)
+  const topic = await getTopic(cluster, name).catch((error: unknown) => {
+    if (!isProblemWith(error, 'forbidden')) throw error
+  })
+  // A caller with grants for record keys may read the topic, but not its description.
+  if (topic === undefined) return subscribe(name, read, cluster, output, print)
   const next = parseOffsets(start) ?? (await startOffsets(topic, start, options))
   // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
   const onOpen = () => checkSameTopic(cluster, topic, 'Run the command again to read the new topic.')

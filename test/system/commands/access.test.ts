@@ -114,6 +114,17 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     await reader.says(/^[^\n]*one\n[^\n]*two\n$/)
   })
 
+  await t.test('a token for one record key produces and tails that key', async (inner) => {
+    await succeeds('topic create k --partitions 1', ops)
+    await start(inner, ['produce', 'k', '--key', 'bob'], ops, 'foreign\n').closed
+    const { out: token } = await succeeds('token create --grant read:k/ada,produce:k/ada', ops)
+    const env = { ...anonymous, SYNOD_KEY: token }
+    const reader = start(inner, ['tail', 'k', '--from', 'earliest'], env)
+    start(inner, ['produce', 'k', '--key', 'ada'], env, 'own\n')
+    await reader.says(/^[^\n]*own\n$/)
+    await start(inner, ['produce', 'k'], env, 'keyless\n').says(/no record without a key/)
+  })
+
   await t.test('a worker passes its token to its command, and ends at a revocation', async (inner) => {
     await succeeds('topic create t --partitions 1', app)
     const { out: token } = await succeeds('token create --subject ada --expires 15m', app)

@@ -5,6 +5,7 @@ import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 import { parse } from 'yaml'
 import { queryNamesOf } from '../../../../src/api/http/api/validation.ts'
+import { FEEDS } from '../../../../src/api/http/feeds/feeds.ts'
 import { ENDPOINTS } from '../../../../src/api/http/routes/index.ts'
 import { CLIENT_FRAMES } from '../../../../src/api/http/ws/session/session-frames.ts'
 import { eventually } from '../../../support/eventually.ts'
@@ -101,7 +102,13 @@ async function sweep(t: TestContext, { url }: Shop, token: string): Promise<Map<
   const subscribe = example('subscribe')
   const frames = [
     ...Object.keys(CLIENT_FRAMES).map(example),
-    { ...example('watch'), feed: 'paxos', topic: TOPIC, partition: 0 },
+    ...Object.keys(FEEDS).map((feed) => ({
+      ...example('watch'),
+      feed,
+      topic: TOPIC,
+      partition: 0,
+      pattern: '*',
+    })),
     { ...subscribe, sid: 'b', group: { name: 'mailer' } },
     ...[{ keys: [FOREIGN_KEY] }, { keys: [] }, { keyPrefixes: ['a'] }, { filter: '-nothing' }].map(
       (selection) => ({ ...subscribe, sid: 'b', selection }),
