@@ -5,9 +5,8 @@ import { may } from '../../../services/access/grants.ts'
 import { patternOfKey } from '../../../services/access/key-patterns.ts'
 import type { Principal } from '../../../services/access/principal.ts'
 import { authorize, Refusal } from '../../../services/access/requirements.ts'
-import type { RecordDraft } from '../../../services/log/port/record.ts'
+import type { Idempotency, RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
-import type { AppendOptions } from './plan.ts'
 
 // The rules for a caller that may produce only some keys of a topic, such as the browser of one customer.
 
@@ -33,7 +32,12 @@ export function authorizeKeys(caller: Caller, topic: Topic, drafts: readonly Rec
  * A partition has one table of idempotency keys and producer ids. Such a caller gets names of its own in it. Otherwise it could
  * fence another caller, or make that one's next record count as a duplicate. Errors: 'forbidden', 'unauthenticated'.
  */
-export function keyProducerOptions(caller: Caller, topic: Topic, options: AppendOptions): AppendOptions {
+export function keyProducerOptions<
+  Options extends {
+    readonly idempotency: Idempotency | undefined
+    readonly expectedOffset: number | undefined
+  },
+>(caller: Caller, topic: Topic, options: Options): Options {
   const { idempotency, expectedOffset } = options
   if (expectedOffset !== undefined)
     throw wholeTopicNeeded(
