@@ -127,7 +127,7 @@ function allowedValues(setting: Setting): string {
 
 /** For example 'partitions: 1, not 3': the actual value, then the requested one. */
 export function describeDifferences(differences: readonly Difference[]): string {
-  const show = (value: unknown) => (typeof value === 'object' ? JSON.stringify(value) : String(value))
+  const show = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
   return differences
     .map(({ field, actual, asked }) => `${field}: ${show(actual)}, not ${show(asked)}`)
     .join('; ')

@@ -8,7 +8,7 @@ import { ignoreExpected } from './errors.ts'
 import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
-import { CALL_SCAN_BYTES } from './lookahead.ts'
+import { CALL_SCAN_BYTES, lookaheadOf } from './lookahead.ts'
 import type { Alarm } from './shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
 import { sweepVanished } from './vanished-records.ts'
@@ -68,18 +68,18 @@ export class FetchQueue {
   /** Reads ahead until a record can be leased, within the bounds of one call. Undefined if the logs have no gaps. */
   lookAhead(): Promise<void> | undefined {
     const group = this.#group
-    if (!this.#leadership.lookahead.isNeeded(group) || group.paused) return undefined
+    if (!lookaheadOf(this.#leadership).isNeeded(group) || group.paused) return undefined
     return this.#lookAhead()
   }
 
   async #lookAhead(): Promise<void> {
     const leadership = this.#leadership
-    await leadership.lookahead.catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
+    await lookaheadOf(leadership).catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
     if (this.availability().why === 'open-full') await sweepVanished(leadership, this.#group)
   }
 
   #logs(): readonly LogRange[] {
-    return this.#leadership.lookahead.leasable(this.#group, this.ranges.known())
+    return lookaheadOf(this.#leadership).leasable(this.#group, this.ranges.known())
   }
 
   /** Whether records remain after the leases that are already proposed. */
@@ -173,7 +173,7 @@ export class FetchQueue {
     if (available.why === 'paused' || available.why === 'owned-by-members') this.ranges.unwatch(this.wake)
     else if (needsRecords) {
       this.ranges.watch(this.wake)
-      this.#leadership.lookahead.readOn(this.#group, this.wake)
+      lookaheadOf(this.#leadership).readOn(this.#group, this.wake)
       if (available.why === 'open-full') void sweepVanished(this.#leadership, this.#group)
     }
     if (available.retryAt === undefined) this.#alarm.clear()
@@ -192,7 +192,7 @@ export class FetchQueue {
     const group = this.#group
     const isKeyed = group.config.order === 'key'
     // Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
-    leadership.lookahead.readOn(group, this.wake)
+    lookaheadOf(leadership).readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }

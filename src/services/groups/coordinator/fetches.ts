@@ -15,6 +15,7 @@ import {
 } from './fetch-protocol.ts'
 import { FetchQueue } from './fetch-queue.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
+import { lookaheadOf } from './lookahead.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
@@ -72,7 +73,7 @@ export class Fetches {
     return {
       group: { id: group.id, mode: group.mode, leaseMs: group.config.leaseMs },
       lost: results.flatMap(({ lost }) => lost),
-      scannedBytes: group.selection && leadership.lookahead.takeUnpaid(group),
+      scannedBytes: group.selection && lookaheadOf(leadership).takeUnpaid(group),
       outcome: shifted(outcome, -arrivedAtMs),
     }
   }

@@ -3,6 +3,7 @@ import { LAG_HISTORY, type GroupRates, type LagSample } from '../port/status.ts'
 import { partitionView } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
+import { lookaheadOf } from './lookahead.ts'
 
 const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 /** Rates are averages over this many intervals. */
@@ -99,7 +100,8 @@ export class LagSamples {
 
   /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
   #sample(group: ConsumerGroup): Sample | undefined {
-    const { host, machine, lookahead } = this.#leadership
+    const { host, machine } = this.#leadership
+    const lookahead = lookaheadOf(this.#leadership)
     const ranges = host.ends.of(group.topicId)
     const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
     if (logs.length !== host.topics.byId(group.topicId)?.partitions.length) return undefined

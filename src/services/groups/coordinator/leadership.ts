@@ -16,7 +16,6 @@ import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import { groupNotFound } from './errors.ts'
-import { Lookahead } from './lookahead.ts'
 import { ShardTime, type Alarm } from './shard-time.ts'
 import type { Shard } from './shard.ts'
 
@@ -56,7 +55,6 @@ export class ShardLeadership {
   readonly time: ShardTime
   /** Listeners run inside the replica's turn. `changed` also reports deleted groups. */
   readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: ConsumerGroup] }>()
-  readonly lookahead: Lookahead = new Lookahead(this)
   readonly #shard: Shard
   readonly #ended = new AbortController()
   /** Aborted with a 'no-leader' error when the leadership ends. */

@@ -1,5 +1,6 @@
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { ShardLeadership } from './leadership.ts'
+import { lookaheadOf } from './lookahead.ts'
 
 const EVERY_MS = 5_000
 const TURN_BYTES = 4 * 1024 * 1024
@@ -11,11 +12,12 @@ const PAUSE_FACTOR = 9
  * would show those records as lag, and after a trim as lost. A shard without such a group has no timer.
  */
 export function scanSelections(leadership: ShardLeadership): void {
-  const { machine, host, clock, lookahead } = leadership
+  const { machine, host, clock } = leadership
   const groups = new Set<ConsumerGroup>()
   let turns = groups.values()
   let isBehind = false
-  const alarm = leadership.alarm(async () => {
+  const alarm = leadership.alarm(() => void takeTurn())
+  const takeTurn = async (): Promise<void> => {
     const group: ConsumerGroup | undefined = turns.next().value
     if (group === undefined) {
       turns = groups.values()
@@ -25,10 +27,10 @@ export function scanSelections(leadership: ShardLeadership): void {
     }
     await host.ends.of(group.topicId).refreshIfStale()
     const startedAtMs = clock.nowMs()
-    const byteCount = await lookahead.catchUp(group, TURN_BYTES)
+    const byteCount = await lookaheadOf(leadership).catchUp(group, TURN_BYTES)
     isBehind ||= byteCount >= TURN_BYTES
     alarm.setIn(byteCount === 0 ? 0 : PAUSE_FACTOR * (clock.nowMs() - startedAtMs))
-  })
+  }
   const follow = (group: ConsumerGroup): void => {
     if (group.selection === undefined) return
     if (group.isDeleted) return void groups.delete(group)

@@ -8,7 +8,7 @@ import type { GroupPartitionView } from '../machine/views.ts'
 import type { Coordinator } from './coordinator.ts'
 import { ignoreExpected } from './errors.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
-import { CALL_SCAN_BYTES } from './lookahead.ts'
+import { CALL_SCAN_BYTES, lookaheadOf } from './lookahead.ts'
 import { momentOf } from './record-list.ts'
 import { recordTrims } from './topic-sync.ts'
 import { recordGaps } from './vanished-records.ts'
@@ -173,7 +173,7 @@ async function unreadAgeMs(
     const own = group.partitions[partition]
     if (oldestOffset === undefined || own?.retryAt !== undefined) return
     const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
-    const ahead = leadership.lookahead.of(group, ranges.of(partition))
+    const ahead = lookaheadOf(leadership).of(group, ranges.of(partition))
     const offset = ahead ? (ahead.offsets[running] ?? ahead.to) : Math.max(oldestOffset, nextOffset + running)
     if (offset >= highWatermark) return
     const atMs =
@@ -186,15 +186,16 @@ async function unreadAgeMs(
 }
 
 export function partitionViews(
-  { host, time, lookahead }: ShardLeadership,
+  leadership: ShardLeadership,
   group: ConsumerGroup,
   topic: Topic,
 ): GroupPartitionView[] {
+  const { host, time } = leadership
   const ranges = host.ends.of(topic.id)
   const at = time.atMs()
   return topic.partitions.map(({ partition }) => {
     const log = ranges.of(partition)
-    return partitionView(group, partition, log, at, lookahead.of(group, log))
+    return partitionView(group, partition, log, at, lookaheadOf(leadership).of(group, log))
   })
 }
 

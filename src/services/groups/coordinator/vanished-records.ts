@@ -5,6 +5,7 @@ import { toRuns } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
+import { lookaheadOf } from './lookahead.ts'
 
 /** One sweep reads this much. The next one continues with the remaining records. */
 const SWEEP_MAX = { reads: 1_000, bytes: 16 * 1024 * 1024 }
@@ -22,8 +23,8 @@ export function recordGaps(
   group: ConsumerGroup,
   bytesMax: number,
 ): Promise<unknown> | undefined {
-  if (!leadership.lookahead.isNeeded(group)) return undefined
-  return Promise.all([sweepVanished(leadership, group, 0), leadership.lookahead.catchUp(group, bytesMax)])
+  if (!lookaheadOf(leadership).isNeeded(group)) return undefined
+  return Promise.all([sweepVanished(leadership, group, 0), lookaheadOf(leadership).catchUp(group, bytesMax)])
 }
 
 export function sweepVanished(

@@ -47,8 +47,10 @@ export class PageCache {
   /** The batch that holds `offset`. */
   find(owner: PageOwner, offset: number): CommittedBatch | undefined {
     const page = this.#pageAt(owner, offset)
-    if (page !== undefined && typeof owner !== 'symbol' && this.#nowMs() - page.loadedAtMs > FOREIGN_MS_MAX)
-      return void this.#remove(page)
+    if (page !== undefined && typeof owner !== 'symbol' && this.#nowMs() - page.loadedAtMs > FOREIGN_MS_MAX) {
+      this.#remove(page)
+      return undefined
+    }
     const batch = page?.batches[batchIndex(page.batches, 0, offset)]
     if (page !== undefined) this.#used(page, batch)
     return batch

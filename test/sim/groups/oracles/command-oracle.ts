@@ -93,7 +93,8 @@ export class CommandOracle {
   #checkDeliveries(before: Snapshot, after: Snapshot): void {
     const command = this.#command
     const { leases, failedDeliveries } = this.#tested
-    if (before.paused)
+    // A late extension can revive an expired delivery, which hands out no record.
+    if (before.paused && command.kind !== 'settle')
       this.#demand(after.deliveries.length <= before.deliveries.length, 'G8', 'ignored the pause')
     // A seek ends a delivery early if all its remaining records were reported as lost.
     const hasSought = before.partitions.some(
