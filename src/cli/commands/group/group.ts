@@ -4,6 +4,12 @@ import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/gr
 import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
+import {
+  chosenSelection,
+  selectionQuery,
+  withSelectionOptions,
+  type SelectionOptions,
+} from '../../client/selection.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
@@ -25,16 +31,13 @@ export function addGroup(program: Command, output: Output): void {
       list(topic, options, output),
     )
   add('show', 'show the state, lag, partitions and members of a group', show)
-  add('create', 'create a group', create)
+  withSelectionOptions(add('create', 'create a group', create))
     .addOption(
       new Option('--mode <mode>', 'ordered (default) shares partitions, queue shares records').choices(
         GROUP_MODES,
       ),
     )
     .option('--from <position>', `where to start: ${POSITIONS} (default: earliest)`)
-    .option('--key <key>', 'deliver only records with this key; can be repeated', repeated)
-    .option('--key-prefix <prefix>', 'deliver only records whose key begins so; can be repeated', repeated)
-    .option('--filter <filter>', "deliver only records that match, such as 'total>100'")
     .option('--config <name=value>', 'a group setting; can be repeated', setting)
     .addHelpText('after', settingsHelp)
   add('set', 'change the settings of a group', set)
@@ -56,10 +59,6 @@ export function addGroup(program: Command, output: Output): void {
     .addHelpText('after', REDRIVE_HELP)
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
-}
-
-function repeated(text: string, before: readonly string[] = []): string[] {
-  return [...before, text]
 }
 
 function settingsHelp({ command }: { readonly command: Command }): string {
@@ -108,12 +107,11 @@ async function show(run: GroupRun): Promise<void> {
   print(run, group, statusText(group, from === null ? '' : await deadLetterText(run, from)))
 }
 
-async function create(
-  run: GroupRun<Schemas['GroupSpec'] & { key?: string[]; keyPrefix?: string[]; filter?: string }>,
-): Promise<void> {
-  const { mode, from, config, key: keys, keyPrefix: keyPrefixes, filter } = run
-  const selection =
-    (keys ?? keyPrefixes ?? filter) === undefined ? undefined : given({ keys, keyPrefixes, filter })
+async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): Promise<void> {
+  const { mode, from, config } = run
+  const chosen = chosenSelection(run)
+  const { key: keys, keyPrefix: keyPrefixes, filter } = selectionQuery(chosen)
+  const selection = chosen && given({ keys, keyPrefixes, filter })
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }
   const { data, response } = await run.cluster.api.PUT(GROUP_ROUTE, {

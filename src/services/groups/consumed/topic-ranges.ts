@@ -24,6 +24,8 @@ export interface Compaction {
 
 /** Where the logs of one topic start and end, as far as this broker knows. An end is never beyond the true one. */
 export class TopicRanges {
+  /** Whether any log had gaps when its range was last looked up. */
+  hasGaps = false
   readonly #topic: () => Topic | undefined
   readonly #sources: RangeSources
   readonly #clock: Clock
@@ -53,11 +55,6 @@ export class TopicRanges {
     const reported = this.#reported[partition]
     const isWhole = reported !== undefined && reported.isPartial !== true
     return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
-  }
-
-  /** Whether any log had gaps when its range was last looked up. */
-  get hasGaps(): boolean {
-    return this.#compactions.size > 0
   }
 
   /** Undefined if the log had no gaps when its range was last looked up. */
@@ -103,8 +100,10 @@ export class TopicRanges {
     const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)
     const end = Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0)
     const slots = (local?.compactionSlot ?? 0) + (reported?.compactionSlot ?? 0)
-    if (slots > 0 && slots !== this.#compactions.get(partition)?.slots)
+    if (slots > 0 && slots !== this.#compactions.get(partition)?.slots) {
       this.#compactions.set(partition, { slots, gapsBelow: end })
+      this.hasGaps = true
+    }
     return { partition, start, end }
   }
 

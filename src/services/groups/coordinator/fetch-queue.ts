@@ -8,7 +8,7 @@ import { ignoreExpected } from './errors.ts'
 import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
-import { CALL_SCAN_BYTES, lookaheadOf } from './lookahead.ts'
+import { CALL_SCAN_BYTES, lookaheadOf, type Lookahead } from './lookahead.ts'
 import type { Alarm } from './shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
 import { sweepVanished } from './vanished-records.ts'
@@ -67,19 +67,25 @@ export class FetchQueue {
 
   /** Reads ahead until a record can be leased, within the bounds of one call. Undefined if the logs have no gaps. */
   lookAhead(): Promise<void> | undefined {
-    const group = this.#group
-    if (!lookaheadOf(this.#leadership).isNeeded(group) || group.paused) return undefined
-    return this.#lookAhead()
+    return this.#lookahead === undefined || this.#group.paused ? undefined : this.#catchUp()
   }
 
-  async #lookAhead(): Promise<void> {
+  async #catchUp(): Promise<void> {
     const leadership = this.#leadership
     await lookaheadOf(leadership).catchUp(this.#group, CALL_SCAN_BYTES, () => this.availability().records > 0)
     if (this.availability().why === 'open-full') await sweepVanished(leadership, this.#group)
   }
 
   #logs(): readonly LogRange[] {
-    return lookaheadOf(this.#leadership).leasable(this.#group, this.ranges.known())
+    const known = this.ranges.known()
+    return this.#lookahead?.leasable(this.#group, known) ?? known
+  }
+
+  /** Undefined if the logs have no gaps for the group. */
+  get #lookahead(): Lookahead | undefined {
+    return this.#group.selection !== undefined || this.ranges.hasGaps
+      ? lookaheadOf(this.#leadership)
+      : undefined
   }
 
   /** Whether records remain after the leases that are already proposed. */
@@ -173,7 +179,7 @@ export class FetchQueue {
     if (available.why === 'paused' || available.why === 'owned-by-members') this.ranges.unwatch(this.wake)
     else if (needsRecords) {
       this.ranges.watch(this.wake)
-      lookaheadOf(this.#leadership).readOn(this.#group, this.wake)
+      this.#lookahead?.readOn(this.#group, this.wake)
       if (available.why === 'open-full') void sweepVanished(this.#leadership, this.#group)
     }
     if (available.retryAt === undefined) this.#alarm.clear()
@@ -192,7 +198,7 @@ export class FetchQueue {
     const group = this.#group
     const isKeyed = group.config.order === 'key'
     // Otherwise records that keep failing would occupy the workers, and no fetch would ever look for new ones.
-    lookaheadOf(leadership).readOn(group, this.wake)
+    this.#lookahead?.readOn(group, this.wake)
     for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }

@@ -81,7 +81,6 @@ export class Lookahead {
 
   /** Cuts each log with gaps down to the records that were found. */
   leasable(group: ConsumerGroup, known: readonly LogRange[]): readonly LogRange[] {
-    if (!this.isNeeded(group)) return known
     // A partition that the group does not have yet has no window.
     return known
       .filter(({ partition }) => partition < group.partitions.length)
@@ -96,7 +95,6 @@ export class Lookahead {
 
   /** Starts the next reads for waiting fetches. `wake` is called when there may be more to lease or to read. */
   readOn(group: ConsumerGroup, wake: () => void): void {
-    if (!this.isNeeded(group)) return
     const { reads, hasFailed } = this.#step(group, true)
     if (reads.length > 0) return void Promise.race(reads).then(wake)
     if (!hasFailed || this.#awaited.has(group)) return

@@ -9,7 +9,6 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'skips-too-far',
     about: 'A gap swallows the record behind it.',
     rule: 'G2',
-    firstSeed: 4,
     swarm: { styles: ['queue'], isCompacted: true, adminActions: ['describe', 'seek'] },
     install: wrapping(
       ConsumerGroupAdmin,
