@@ -37,7 +37,7 @@ export function startsCompaction(before: TopicConfig, after: TopicConfig): boole
 
 function compactionWarning(before: TopicConfig, after: TopicConfig): string | undefined {
   if (!startsCompaction(before, after)) return undefined
-  return 'Of each key, all records but the latest will be deleted for good. Producers will get the error key-required for a record without a key.'
+  return 'Of each key, all records but the latest will be deleted permanently. Producers will get the error key-required for a record without a key.'
 }
 
 function indexWarning(before: TopicConfig, after: TopicConfig): string | undefined {

@@ -3,8 +3,8 @@ import { unquoted } from './fields.ts'
 import { folded, hasInvisible } from './fold.ts'
 import { Pattern } from './pattern.ts'
 
-export const FILTER_CHARACTERS_MAX = 1_024
-export const FILTER_TERMS_MAX = 16
+const FILTER_CHARACTERS_MAX = 1_024
+const FILTER_TERMS_MAX = 16
 
 type Comparison = ':' | '>' | '>=' | '<' | '<='
 
