@@ -9,7 +9,7 @@ import {
   type Setting,
 } from '../../../base/settings.ts'
 import { TOPIC_NAME } from '../../../base/topic.ts'
-import type { Selection } from '../../log/port/selection.ts'
+import type { Selection } from '../../log/port/selection-type.ts'
 
 /** `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time. */
 export const GROUP_MODES = ['ordered', 'queue'] as const

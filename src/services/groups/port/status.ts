@@ -1,4 +1,4 @@
-import type { Selection } from '../../log/port/selection.ts'
+import type { Selection } from '../../log/port/selection-type.ts'
 import type { GroupConfig, GroupMode } from './settings.ts'
 
 /** The API writes it as `0@17`. */

@@ -6,6 +6,7 @@ import { parseFilter, type Term } from '../../../base/filter/parse.ts'
 import { Searchable } from '../../../base/filter/searchable.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { StoredRecord, TextOrBytes } from './record.ts'
+import type { Selection } from './selection-type.ts'
 
 /** An older broker cannot scan, and would drop a selection that it finds in a group's settings. */
 export const SELECTION_LEVEL = 3
@@ -21,18 +22,7 @@ export const SCAN_LIMITS = {
   recordBytesMin: 32,
 } as const
 
-/**
- * Which records a reader wants. It is plain JSON, so it can travel between brokers and be stored. A record matches if its key is
- * one of the keys or has one of the prefixes, and the filter holds. **Without any key or prefix, every record passes that first
- * test**, so code that narrows a selection must handle an empty result itself.
- */
-export interface Selection {
-  readonly keys?: readonly string[] | undefined
-  /** Keys that are not UTF-8. */
-  readonly keysBase64?: readonly string[] | undefined
-  readonly keyPrefixes?: readonly string[] | undefined
-  readonly filter?: string | undefined
-}
+export type { Selection }
 
 type SelectionCode = 'invalid-parameter' | 'invalid-field' | 'invalid-config'
 
