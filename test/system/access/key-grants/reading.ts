@@ -37,7 +37,7 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     }
   })
 
-  await t.test('a record of another key cannot be told from one that was removed', async () => {
+  await t.test('a record of another key looks like one that was removed', async () => {
     const at = (index: number) =>
       as(ada, `GET ${TOPIC}/partitions/${places[index]!.partition}/records/${places[index]!.offset}`, {
         headers: index === 0 ? {} : { 'if-none-match': '*' },
@@ -50,9 +50,9 @@ export async function testReading(t: TestContext, shop: Shop): Promise<void> {
     assert.deepEqual(await keysAt(ada, `${TOPIC}/keys`), ['ada', 'eu.1', 'eu.2'])
     assert.deepEqual(await keysAt(ada, `${TOPIC}/keys?prefix=eu.1`), ['eu.1'])
     const put = (key: string) => as(ada, `PUT ${TOPIC}/keys/${key}`, { headers: { 'if-none-match': '*' } })
-    for (const path of ['keys?prefix=a', 'keys/bob', 'keys/nobody'])
+    for (const path of ['keys?prefix=a', 'keys/bob', 'keys/unused'])
       assert.equal((await as(ada, `GET ${TOPIC}/${path}`)).status, 403)
-    for (const key of ['ada', 'nobody']) assert.equal((await put(key)).status, 403)
+    for (const key of ['ada', 'unused']) assert.equal((await put(key)).status, 403)
     const { status, body } = await put('bob')
     assert.deepEqual([status, body['keyOffset']], [412, places[1]!.offset])
     assert.doesNotMatch(JSON.stringify(body), /of bob/)
