@@ -2,7 +2,7 @@ import type { Paxos } from '../../../src/consensus/paxos/paxos.ts'
 import { Replica } from '../../../src/replication/replica/replica.ts'
 import { KeyDatabase } from '../../../src/services/log/keys/key-database.ts'
 import { Indexer } from '../../../src/services/log/keys/indexer.ts'
-import { KeyWatches } from '../../../src/services/log/keys/key-watches.ts'
+import { ConditionGuards } from '../../../src/services/log/keys/guards.ts'
 import { WRITE_ROWS } from '../../../src/services/log/keys/rows.ts'
 import { Partition } from '../../../src/services/log/replica/partition.ts'
 import { FAST_IO, LEADER_CHURN, type BrokersMutant } from '../brokers/mutants/mutant.ts'
@@ -30,14 +30,14 @@ export const REGISTER_MUTANTS: readonly BrokersMutant[] = [
     name: 'ignores-proposals-in-flight',
     about: 'A check ignores the entries that are proposed but not yet chosen.',
     swarm: CHURN,
-    install: wrapping(KeyWatches, 'admit', (admit) => (queue) => admit(queue, () => [])),
+    install: wrapping(ConditionGuards, 'admit', (admit) => (queue) => admit(queue, () => [])),
   },
   {
     name: 'ignores-the-queue',
     about: 'A check ignores the proposals that wait for a slot before it.',
     swarm: CHURN,
     install: wrapping(
-      KeyWatches,
+      ConditionGuards,
       'admit',
       (admit) => (queue, undecided) => queue.flatMap((waiting) => admit([waiting], undecided)),
     ),
@@ -46,7 +46,7 @@ export const REGISTER_MUTANTS: readonly BrokersMutant[] = [
     name: 'trusts-an-old-lookup',
     about: 'A check ignores the entries that were applied between its lookup and its proposal.',
     swarm: CHURN,
-    install: wrapping(KeyWatches, 'applied', () => () => {}),
+    install: wrapping(ConditionGuards, 'applied', () => () => {}),
   },
   {
     name: 'deposed-leader-refuses',
@@ -76,16 +76,17 @@ export const REGISTER_MUTANTS: readonly BrokersMutant[] = [
 
 /** A replica in such a state skips the read barriers that it is asked for while it has conditional appends. */
 function skipBarriers(isSkipped: (paxos: Paxos) => boolean): () => () => void {
-  const counts = new WeakMap<KeyWatches, number>()
-  const watchesOf = new WeakMap<object, KeyWatches>()
-  const count = (watches: KeyWatches, more: number) => counts.set(watches, (counts.get(watches) ?? 0) + more)
+  const counts = new WeakMap<ConditionGuards, number>()
+  const watchesOf = new WeakMap<object, ConditionGuards>()
+  const count = (guards: ConditionGuards, more: number) =>
+    counts.set(guards, (counts.get(guards) ?? 0) + more)
   return together(
     wrapping(Indexer, 'wake', (wake) => (index) => {
-      watchesOf.set(index.partition.replica, index.watches)
+      watchesOf.set(index.partition.replica, index.guards)
       wake(index)
     }),
-    wrapping(KeyWatches, 'open', (open, watches) => (body, keys) => count(watches, 1) && open(body, keys)),
-    wrapping(KeyWatches, 'close', (close, watches) => (body) => count(watches, -1) && close(body)),
+    wrapping(ConditionGuards, 'open', (open, guards) => (body, keys) => count(guards, 1) && open(body, keys)),
+    wrapping(ConditionGuards, 'close', (close, guards) => (body) => count(guards, -1) && close(body)),
     wrapping(
       Replica,
       'readBarrier',

@@ -6,7 +6,7 @@ import type { AppendReceipt, KeyCondition } from '../port/log.ts'
 import { withExpectedOffset } from '../records/record-batch.ts'
 import { isTombstoneRecord } from '../records/record-codec.ts'
 import type { KeyIndex } from './key-index.ts'
-import { CHECK_AGAIN } from './key-watches.ts'
+import { CHECK_AGAIN } from './guards.ts'
 import { latestRecords } from './lookups.ts'
 
 export interface ConditionalAppend {
@@ -26,21 +26,21 @@ export async function appendIf(
   { batch, conditions, acks, timeoutMs }: ConditionalAppend,
   clock: Timers,
 ): Promise<AppendReceipt> {
-  const { partition, watches } = index
+  const { partition, guards } = index
   const deadlineMs = clock.nowMs() + timeoutMs
   const append = (body: Uint8Array) => partition.append(body, { acks, timeoutMs: deadlineMs - clock.nowMs() })
   const keys = conditions.map(({ key }) => Buffer.from(key))
-  const watch = watches.open(batch, keys)
+  const guard = guards.open(batch, keys)
   try {
     for (let isConfirmed = false; clock.nowMs() < deadlineMs;) {
-      watch.isOutdated = false
+      guard.isOutdated = false
       const error = await firstUnmet(index, conditions, keys)
       if (error === undefined) {
         try {
           return await append(batch)
         } catch (refusal) {
           if (refusal !== CHECK_AGAIN) throw refusal
-          if (!watch.isOutdated) await watches.nextApplied(clock)
+          if (!guard.isOutdated) await guards.nextApplied(clock)
           continue
         }
       }
@@ -48,7 +48,7 @@ export async function appendIf(
         // A deposed leader, or one that has not applied its predecessor's entries, knows only an old state of the key.
         await partition.replica.readBarrier()
         isConfirmed = true
-        if (watch.isOutdated) continue
+        if (guard.isOutdated) continue
       }
       if (!partition.isRepeated(batch)) throw error
       // An earlier attempt may be what changed the key. Apply returns its receipt, and cannot store this copy.
@@ -57,7 +57,7 @@ export async function appendIf(
       })
     }
   } finally {
-    watches.close(batch)
+    guards.close(batch)
   }
   throw new SynodError('overloaded', 'The condition could not be checked in time; nothing was stored.', {
     hint: 'Retry. If this repeats, other writers keep changing the key, or the partition is slow.',

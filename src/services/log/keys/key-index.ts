@@ -12,7 +12,7 @@ import type { Partition } from '../replica/partition.ts'
 import type { ScanTools } from '../scan/scan.ts'
 import { eachKey } from './batch-keys.ts'
 import type { KeyDatabase } from './key-database.ts'
-import { KeyWatches } from './key-watches.ts'
+import { ConditionGuards } from './guards.ts'
 import { rowsOfKey, type Head } from './rows.ts'
 
 /** In the unit of `pace`. */
@@ -52,7 +52,7 @@ export interface Seek {
 export class KeyIndex implements PartitionKeys {
   readonly partition: Partition
   readonly placement: KeyPlacement
-  readonly watches: KeyWatches
+  readonly guards: ConditionGuards
   /** The generation that readers use. Undefined until the indexer has loaded or begun one. */
   serving: Head | undefined
   /** It replaces `serving` once it has caught up. */
@@ -64,7 +64,7 @@ export class KeyIndex implements PartitionKeys {
 
   constructor(partition: Partition, placement: KeyPlacement, host: IndexHost) {
     // Conditional appends may still be queued from before the index was turned off.
-    this.watches = partition.keys instanceof KeyIndex ? partition.keys.watches : new KeyWatches()
+    this.guards = partition.keys instanceof KeyIndex ? partition.keys.guards : new ConditionGuards()
     this.partition = partition
     this.placement = placement
     this.#host = host
@@ -84,17 +84,17 @@ export class KeyIndex implements PartitionKeys {
   }
 
   admit(queue: readonly Waiting<AppliedBatch>[]): readonly Waiting<AppliedBatch>[] {
-    return this.watches.admit(queue, () => this.partition.replica.paxos.undecided)
+    return this.guards.admit(queue, () => this.partition.replica.paxos.undecided)
   }
 
   applied(entry: Entry, result: AppliedBatch): void {
-    this.watches.applied(entry, result)
+    this.guards.applied(entry, result)
     this.#host.wake(this)
   }
 
   /** After an unsafe recovery, the new log may have other records at the same offsets. */
   wasReset(): void {
-    this.watches.outdateAll()
+    this.guards.outdateAll()
     this.#host.forget(this)
     this.#host.wake(this)
   }

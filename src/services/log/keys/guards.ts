@@ -3,12 +3,12 @@ import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { REFUSALS, type Waiting } from '../../../replication/replica/proposals.ts'
-import { isCompactionStep } from '../records/compaction-steps.ts'
+import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import { eachKey, keyText } from './batch-keys.ts'
 
 /** The limit of concurrent conditional appends per partition. */
-const WATCHES_MAX = 10_000
+const GUARDS_MAX = 10_000
 /** A proposal that was in the way may be refused, and is then never applied. */
 const RECHECK_MS = 100
 
@@ -16,7 +16,7 @@ const RECHECK_MS = 100
 export const CHECK_AGAIN = new SynodError('overloaded', 'A key changed while its condition was checked.')
 
 /** Lasts from before the lookup of a conditional append until its outcome. */
-export interface Watch {
+export interface Guard {
   readonly keys: readonly string[]
   /** An entry that was applied since the lookup began may have changed one of the keys. */
   isOutdated: boolean
@@ -25,44 +25,43 @@ export interface Watch {
 type Queue = readonly Waiting<AppliedBatch>[]
 
 /** Lets a conditional append into the log only if nothing lies between its lookup and its slot that touches its keys. */
-export class KeyWatches {
-  readonly #byBody = new Map<Uint8Array, Watch>()
-  readonly #byKey = new Map<string, Set<Watch>>()
+export class ConditionGuards {
+  readonly #byBody = new Map<Uint8Array, Guard>()
+  readonly #byKey = new Map<string, Set<Guard>>()
   /** An undecided entry is looked at in every turn until it is applied. */
   readonly #keysOfBodies = new WeakMap<Uint8Array, readonly string[]>()
   readonly #waiters = new Waiters<'applied'>()
 
   /** `body` is the object that will be proposed. Errors: 'overloaded'. */
-  open(body: Uint8Array, keys: readonly Buffer[]): Watch {
-    if (this.#byBody.size >= WATCHES_MAX) throw REFUSALS.full()
-    const watch = { keys: keys.map(keyText), isOutdated: false }
-    this.#byBody.set(body, watch)
-    for (const key of watch.keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Watch>()).add(watch))
-    return watch
+  open(body: Uint8Array, keys: readonly Buffer[]): Guard {
+    if (this.#byBody.size >= GUARDS_MAX) throw REFUSALS.full()
+    const guard = { keys: keys.map(keyText), isOutdated: false }
+    this.#byBody.set(body, guard)
+    for (const key of guard.keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Guard>()).add(guard))
+    return guard
   }
 
   close(body: Uint8Array): void {
-    const watch = this.#byBody.get(body)!
+    const guard = this.#byBody.get(body)!
     this.#byBody.delete(body)
-    for (const key of watch.keys) {
-      const watches = this.#byKey.get(key)
-      watches?.delete(watch)
-      if (watches?.size === 0) this.#byKey.delete(key)
+    for (const key of guard.keys) {
+      const guards = this.#byKey.get(key)
+      guards?.delete(guard)
+      if (guards?.size === 0) this.#byKey.delete(key)
     }
   }
 
   applied(entry: Entry, result: AppliedBatch): void {
     if (this.#byBody.size === 0) return
-    // Trims and compaction remove values.
-    if (result.kind === 'control') this.outdateAll()
+    if (result.kind === 'control' && mayRemoveValues(entry)) this.outdateAll()
     else if (result.kind === 'appended')
       for (const key of this.#keysOf(entry.body))
-        for (const watch of this.#byKey.get(key) ?? []) watch.isOutdated = true
+        for (const guard of this.#byKey.get(key) ?? []) guard.isOutdated = true
     this.#waiters.wake('applied')
   }
 
   outdateAll(): void {
-    for (const watch of this.#byBody.values()) watch.isOutdated = true
+    for (const guard of this.#byBody.values()) guard.isOutdated = true
   }
 
   nextApplied(clock: Timers): Promise<void> {
@@ -83,10 +82,10 @@ export class KeyWatches {
     }
     entries?.forEach(note)
     return queue.filter((waiting) => {
-      const watch = this.#byBody.get(waiting.body)
+      const guard = this.#byBody.get(waiting.body)
       const mayGo =
-        watch === undefined ||
-        (entries !== undefined && !watch.isOutdated && !watch.keys.some((key) => touched.has(key)))
+        guard === undefined ||
+        (entries !== undefined && !guard.isOutdated && !guard.keys.some((key) => touched.has(key)))
       if (mayGo) note(waiting)
       else waiting.reject(CHECK_AGAIN)
       return mayGo
@@ -101,4 +100,9 @@ export class KeyWatches {
     this.#keysOfBodies.set(body, keys)
     return keys
   }
+}
+
+/** A round can have thousands of copies, and a lookup that started again after each might never end. */
+function mayRemoveValues({ kind, body }: Entry): boolean {
+  return kind !== ENTRY_KIND.DATA || !isCompactionStep(body) || decodeStep(body).kind === 'activate'
 }
