@@ -108,7 +108,7 @@ async function write(
     })
     .catch((error: unknown) => {
       throw withHint(error, {
-        'key-changed': 'Nothing was stored. `synod value get --json` shows the current value and its etag.',
+        'key-changed': '`synod value get --json` shows the current value and its etag.',
       })
     })
   const what = `${bytes === undefined ? 'Deleted' : 'Stored'} the value of '${printable(key)}' in ${topic}`

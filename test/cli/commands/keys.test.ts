@@ -32,7 +32,7 @@ test('the commands for record keys', async (t) => {
     )
     await assert.rejects(run('value put carts eu/ada 1 --if-absent'), {
       exitCode: 1,
-      hint: /^Nothing was stored/,
+      hint: /synod value get/,
     })
     await run('value put carts us/bob hello')
     assert.equal(await run('value get carts eu/ada'), LONG)
