@@ -175,8 +175,8 @@ export class IngestLane {
 
   /** Acknowledges duplicate lines for which the log returned no offsets. Without an offset, their time is an upper bound. */
   async #acknowledgeDuplicates(topic: Topic, lines: readonly IngestLine[]): Promise<void> {
-    for (const line of lines) {
-      const record = this.#owner.isKeyed ? await this.#find(topic, line) : undefined
+    for (const [index, line] of lines.entries()) {
+      const record = this.#owner.isKeyed ? await this.#find(topic, line, lines.length - index) : undefined
       if (record !== undefined && !isSameRecord(line.draft, record)) throw lineDiffers(line.number)
       const timestampMs = line.draft.timestampMs ?? record?.timestampMs ?? Date.now()
       this.#acknowledge(line, {
@@ -188,8 +188,8 @@ export class IngestLane {
     }
   }
 
-  /** The stored record for the next line, or undefined if it has been trimmed. */
-  #find(topic: Topic, { number }: IngestLine): Promise<StoredRecord | undefined> {
+  /** The stored record for the next line, or undefined if it is gone. From this line on, `knownCount` lines are stored. */
+  #find(topic: Topic, { number }: IngestLine, knownCount: number): Promise<StoredRecord | undefined> {
     const { idempotency } = this.#nextOptions()
     invariant(idempotency?.kind === 'producer', 'Lines of a key are numbered.')
     const { log, options } = this.#owner.caller
@@ -201,7 +201,7 @@ export class IngestLane {
       partition: this.#partition,
       producerId: idempotency.id,
     })
-    return this.#storedLines.find(idempotency.seq).catch((cause: unknown) => {
+    return this.#storedLines.find(idempotency.seq, idempotency.seq + knownCount).catch((cause: unknown) => {
       const detail = `Line ${number} was stored by an earlier attempt, but its offset cannot be read now.`
       throw new SynodError('outcome-unknown', detail, { cause })
     })

@@ -40,17 +40,21 @@ export class StoredLines {
   #current: OwnBatch | undefined
   /** Batches after the current one that are already read. */
   #page: readonly CommittedBatch[] = []
-  #nextOffset = 0
+  /** Where reading goes on. Undefined before the first lookup. */
+  #nextOffset: number | undefined
+  /** The log has been read to its end, and has no further record of this producer below this sequence number. */
+  #goneBelow = 0
 
   constructor(parts: StoredLinesParts) {
     this.#parts = parts
   }
 
   /**
-   * Returns the record, or undefined if it has been trimmed, or if compaction has taken it out of its batch. `seq` must be stored, and must not decrease between calls.
+   * Returns the record, or undefined if it has been trimmed, or if compaction has taken it out of its batch. All numbers below
+   * `storedBelow` must be stored. `seq` is one of them, and must not decrease between calls.
    * Errors: those of `Log.read`, after retrying for `retryForMs`.
    */
-  async find(seq: number): Promise<StoredRecord | undefined> {
+  async find(seq: number, storedBelow: number): Promise<StoredRecord | undefined> {
     for (;;) {
       const current = this.#current
       if (current !== undefined) {
@@ -58,9 +62,10 @@ export class StoredLines {
         if (seq < current.firstSeq + current.batch.recordCount)
           return current.batch.records[seq - current.firstSeq]
       }
-      const next = current === undefined ? await this.#locate(seq) : await this.#following()
-      if (next === undefined) return undefined
-      this.#current = next
+      if (seq < this.#goneBelow) return undefined
+      const next = this.#nextOffset === undefined ? await this.#locate(seq) : await this.#following()
+      if (next === undefined) this.#goneBelow = storedBelow
+      else this.#current = next
     }
   }
 
@@ -70,15 +75,15 @@ export class StoredLines {
     const ask = (kind: 'earliest' | 'latest') =>
       this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
     const logStart = await ask('earliest')
-    let endOffset = await ask('latest')
+    const logEnd = await ask('latest')
+    let endOffset = logEnd
     let found: OwnBatch | undefined
     while (endOffset > logStart && (found === undefined || found.firstSeq > seq)) {
       const fromOffset = Math.max(logStart, endOffset - STEP_RECORDS)
       found = (await this.#best(seq, fromOffset, endOffset)) ?? found
       endOffset = fromOffset
     }
-    this.#page = []
-    if (found !== undefined) this.#nextOffset = found.batch.endOffset
+    this.#nextOffset = found?.batch.endOffset ?? logEnd
     return found
   }
 
@@ -99,8 +104,9 @@ export class StoredLines {
   async #following(): Promise<OwnBatch | undefined> {
     for (;;) {
       while (this.#page.length === 0) {
-        const { batches, nextOffset } = await this.#read(this.#nextOffset)
-        if (nextOffset <= this.#nextOffset) return undefined
+        const fromOffset = this.#nextOffset!
+        const { batches, nextOffset } = await this.#read(fromOffset)
+        if (nextOffset <= fromOffset) return undefined
         this.#page = batches
         this.#nextOffset = nextOffset
       }

@@ -128,6 +128,17 @@ test('trimmed lines are acknowledged without an offset', async (t) => {
   )
 })
 
+test('lines that are gone cost one search of the log, and not one each', async (t) => {
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
+  await ingest(t, url, [text(200)])
+  await ports.log.put(topic, 0, [{ value: 'of another producer' }])
+  await ports.log.trim(topic, 0, 200)
+  const read = t.mock.method(ports.log, 'read')
+  const answer = await ingest(t, url, [text(200)])
+  assert.equal(answer.filter(({ duplicate }) => duplicate).length, 200)
+  assert.ok(read.mock.callCount() < 10, `${read.mock.callCount()} reads`)
+})
+
 test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already', async (t) => {
   const { url, ports, topic } = await openWithTopic(t, QUICK)
   // A log that has forgotten a producer treats it like a new one.
