@@ -49,7 +49,7 @@ export async function importTopic(
   const { partitions, config } = await getTopic(cluster, name)
   const placement = {
     partitionCount: partitions.length,
-    partitioner: config.partitioner,
+    config,
     isRepartitioned: options.repartition === true,
     keylessCount: 0,
   }

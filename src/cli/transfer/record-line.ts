@@ -1,6 +1,7 @@
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
-import { hashPartition, type Partitioner } from '../../services/log/port/partitioner.ts'
+import { hasKeyIndex, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
+import { hashPartition } from '../../services/log/port/partitioner.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
 import { postBatch } from '../client/calls.ts'
 import { dataOf, given, type ClusterClient } from '../client/cluster-client.ts'
@@ -18,7 +19,7 @@ export interface ImportedRecord {
 
 export interface ImportPlacement {
   readonly partitionCount: number
-  readonly partitioner: Partitioner
+  readonly config: Pick<TopicConfig, 'partitioner' | 'cleanup' | 'keyIndex'>
   /** Whether to ignore the partitions in the file. */
   readonly isRepartitioned: boolean
   /** How many lines without a key have been placed. */
@@ -56,14 +57,20 @@ export function recordOfLine(line: string, lineNumber: number, placement: Import
   const partition = isChosen
     ? chosenPartition(parsed, placement)
     : namedPartition(parsed, lineNumber, placement)
+  checkKey(parsed, lineNumber, partition, placement)
   return { lineNumber, partition, isChosen, json: batchRecordJson(sources, partition) }
 }
 
 /** The record that stores the same content as a record that was read. `sources` are the members of that one. */
-export function batchRecordJson(sources: ReadonlyMap<string, string>, partition: number): string {
+export function batchRecordJson(
+  sources: ReadonlyMap<string, string>,
+  partition: number,
+  expectedKeyOffset?: number,
+): string {
   const members = BATCH_FIELDS.flatMap((name) =>
     sources.has(name) ? [`"${name}":${sources.get(name)}`] : [],
   )
+  if (expectedKeyOffset !== undefined) members.push(`"expectedKeyOffset":${expectedKeyOffset}`)
   return `{${[...members, `"partition":${partition}`].join(',')}}`
 }
 
@@ -110,9 +117,23 @@ function namedPartition(
   )
 }
 
+/** The cluster would refuse these lines too, but only after it has stored those before them. */
+function checkKey(line: Line, lineNumber: number, partition: number, placement: ImportPlacement): void {
+  const hasKey = typeof (line.key ?? line.keyBase64) === 'string'
+  if (!hasKey && isCompacted(placement.config))
+    throw refused(lineNumber, 'has no key, but the topic is compacted', 'Give the line a key, or remove it.')
+  if (hasKey && hasKeyIndex(placement.config) && partition !== chosenPartition(line, placement))
+    throw refused(
+      lineNumber,
+      `has partition ${partition}, but this topic keeps its key in another one`,
+      'A topic with a key index chooses the partition of each key. Use --repartition.',
+    )
+}
+
 /** Hashes the key like the cluster. Lines without a key take turns, which a repeated import does in the same way. */
 function chosenPartition({ key, keyBase64 }: Line, placement: ImportPlacement): number {
-  const { partitioner, partitionCount } = placement
+  const { partitionCount } = placement
+  const { partitioner } = placement.config
   if (typeof key === 'string') return hashPartition(partitioner, key, partitionCount)
   if (typeof keyBase64 === 'string')
     return hashPartition(partitioner, Buffer.from(keyBase64, 'base64'), partitionCount)

@@ -3,7 +3,12 @@ import { describe, test } from 'node:test'
 import { CommandError } from '../../../src/cli/process/errors.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
-const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false, keylessCount: 0 } as const
+const KEPT = {
+  config: { partitioner: 'crc32', cleanup: 'delete', keyIndex: false },
+  partitionCount: 4,
+  isRepartitioned: false,
+  keylessCount: 0,
+} as const
 
 describe('recordOfLine', () => {
   test('treats null as an absent field', () => {
@@ -57,7 +62,11 @@ describe('recordOfLine', () => {
 test('keys are hashed with the partitioner of the topic, in either encoding', () => {
   for (const line of ['{"key":"abc"}', '{"keyBase64":"YWJj"}'])
     assert.equal(
-      recordOfLine(line, 1, { ...KEPT, partitioner: 'murmur2', partitionCount: 1_000 }).partition,
+      recordOfLine(line, 1, {
+        ...KEPT,
+        config: { ...KEPT.config, partitioner: 'murmur2' },
+        partitionCount: 1_000,
+      }).partition,
       107,
     )
 })

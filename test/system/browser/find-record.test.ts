@@ -136,7 +136,7 @@ test('finding a record', WITH_BROWSER, async (t) => {
     assert.equal(new Set(lines).size, 1_300)
     const placement = {
       partitionCount: 1,
-      partitioner: 'murmur2',
+      config: { partitioner: 'murmur2', cleanup: 'delete', keyIndex: false },
       isRepartitioned: false,
       keylessCount: 0,
     } as const

@@ -56,6 +56,12 @@ export function addGroup(program: Command, output: Output): void {
   addRecordCommands(add)
   add('redrive', 'copy the dead letters of a group back to its topic', redrive)
     .option('--from <topic>', 'the topic with the dead letters (default: the deadLetterTopic of the group)')
+    .addOption(
+      new Option('--outdated <action>', 'what to do with a dead letter whose key has changed since').choices([
+        'skip',
+        'copy',
+      ]),
+    )
     .addHelpText('after', REDRIVE_HELP)
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')

@@ -1,6 +1,7 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
+import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import { progressName, redriveCommand, unredrivenText } from '../../../services/groups/port/status.ts'
 import { getGroup, getTopic, groupPath, recordCount, type NamedGroup } from '../../client/calls.ts'
 import { dataOf, type ClusterClient } from '../../client/cluster-client.ts'
@@ -20,13 +21,18 @@ Each dead letter is appended to the topic as a new record, with its key, value a
 EVERY group and reader of the topic gets that record, also those that have processed the
 original. They can recognize it by its header synod-from, which names TOPIC/GROUP/0@17.
 
+On a topic that is compacted or has a key index, the copy becomes the latest value of its key.
+So the command stops at a dead letter whose key has changed since, unless you pass --outdated.
+
 You can interrupt and repeat the command: each dead letter is copied once. The group
 redrive.TOPIC.GROUP of the dead-letter topic remembers the progress.`
 
 /** `line` is the record's JSON, so that its value stays exact. */
 type Letter = Schemas['LeasedRecord'] & { readonly line: string }
 
-export async function redrive(run: GroupRun<{ from?: string }>): Promise<void> {
+type Redrive = GroupRun<{ from?: string; outdated?: 'skip' | 'copy' }>
+
+export async function redrive(run: Redrive): Promise<void> {
   const { cluster, topic, name } = run
   const from = run.from ?? (await getGroup(cluster, run)).config.deadLetterTopic
   if (from === null)
@@ -44,10 +50,10 @@ export async function redrive(run: GroupRun<{ from?: string }>): Promise<void> {
   })
 }
 
-async function copyAll(run: GroupRun, progress: NamedGroup): Promise<void> {
+async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
   const { topic, output } = run
   const from = progress.topic
-  const partitionCount = (await getTopic(run.cluster, topic)).partitions.length
+  const target = await getTopic(run.cluster, topic)
   // Each request is safe to repeat: a lost lease expires, and the topic recognizes a letter that it has.
   const cluster = run.cluster.with({
     retry: { seconds: RETRY_SECONDS, note: output.note },
@@ -61,6 +67,7 @@ async function copyAll(run: GroupRun, progress: NamedGroup): Promise<void> {
   const isDue = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>) =>
     offset < (ends[partition] ?? 0)
   let redriven = 0
+  let skipped = 0
   let hasWaited = false
   while (
     (await status()).partitions.some(
@@ -88,8 +95,11 @@ async function copyAll(run: GroupRun, progress: NamedGroup): Promise<void> {
     try {
       // One at a time, because the topic recognizes a repetition by its rising offset.
       for (const letter of letters.filter(isDue)) {
-        redriven += await copyBack({ ...run, cluster }, letter, partitionCount).catch((error: unknown) => {
-          throw namingLetter(error, letter, run, progress)
+        redriven += await copyBack({ ...run, cluster }, letter, target).catch((error: unknown) => {
+          if (run.outdated !== 'skip' || !isProblemWith(error, 'key-changed'))
+            throw namingLetter(error, letter, run, progress)
+          skipped++
+          return 0
         })
         done.push(`${letter.partition}@${letter.offset}`)
       }
@@ -100,22 +110,29 @@ async function copyAll(run: GroupRun, progress: NamedGroup): Promise<void> {
     }
     await settle(cluster)
   }
+  if (skipped > 0) output.note(`Skipped ${countText(skipped, 'dead letter')} whose key has changed since.`)
   print(
     run,
     { redriven },
-    redriven === 0
+    redriven + skipped === 0
       ? `${from} has no new dead letters of ${title(run)}.`
       : `Copied ${countText(redriven, 'dead letter')} from ${from} back to ${topic}. Every group of ${topic} gets them.`,
   )
 }
 
-/** The header `synod-from` can make a letter too large for the topic that it came from. */
 function namingLetter(
   error: unknown,
   { partition, offset }: Letter,
   { topic }: GroupRun,
   progress: NamedGroup,
 ): unknown {
+  if (isProblemWith(error, 'key-changed'))
+    return new CommandError(
+      EXIT.refused,
+      `The key of dead letter ${partition}@${offset} has changed in ${topic} since. A copy would bring its old value back.`,
+      { hint: 'Leave such dead letters out with --outdated skip, or copy them anyway with --outdated copy.' },
+    )
+  // The header `synod-from` can make a letter too large for the topic that it came from.
   if (!isProblemWith(error, 'record-too-large')) return error
   return new CommandError(
     EXIT.refused,
@@ -155,16 +172,22 @@ async function fetchLetters({ api }: ClusterClient, progress: NamedGroup) {
 
 /** Returns how many records it stored: none for the dead letter of another group, or for one that is stored already. */
 async function copyBack(
-  { cluster, topic, name }: GroupRun,
+  { cluster, topic, name, outdated }: Redrive,
   letter: Letter,
-  partitionCount: number,
+  { partitions, config }: Schemas['Topic'],
 ): Promise<number> {
   const { 'synod-attempts': _attempts, 'synod-reason': _reason, ...headers } = letter.headers ?? {}
-  const [, origin, partition] = /^(.+)\/(\d+)@\d+$/.exec(headers['synod-from'] ?? '') ?? []
+  const [, origin, partition, offset] = /^(.+)\/(\d+)@(\d+)$/.exec(headers['synod-from'] ?? '') ?? []
   if (origin !== `${topic}/${name}`) return 0
   const members = memberSources(letter.line).set('headers', JSON.stringify(headers))
+  const isGuarded =
+    hasKeyIndex(config) && outdated !== 'copy' && (letter.key ?? letter.keyBase64) !== undefined
   // A repetition must reach the same partition, also after the topic has got more.
-  const record = batchRecordJson(members, Number(partition) % partitionCount)
+  const record = batchRecordJson(
+    members,
+    Number(partition) % partitions.length,
+    isGuarded ? Number(offset) : undefined,
+  )
   const [receipt] = await postRecords(cluster, topic, [record], {
     'producer-id': letter.source,
     'producer-epoch': String(letter.fence),
