@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { configError, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
 import type { ChangeOf } from '../../../base/settings.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { authorize } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
@@ -289,7 +290,7 @@ async function groupToChange(
   return { ref: { ...ref, id: group.id }, group, ifRevision }
 }
 
-/** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists. Errors: 'invalid-config'. */
+/** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists and is not compacted. Errors: 'invalid-config'. */
 async function checkedConfig(
   context: RequestContext,
   topic: Topic,
@@ -302,10 +303,17 @@ async function checkedConfig(
     // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
     authorize(context.principal, 'read', { topic: topic.name })
     authorize(context.principal, 'produce', { topic: name })
-  }
-  if (typeof name === 'string' && (await context.ports.topics.find(name)) === undefined) {
-    const { hint = '' } = topicNotFound(context, name)
-    throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
+    const target = await context.ports.topics.find(name)
+    if (target === undefined) {
+      const { hint = '' } = topicNotFound(context, name)
+      throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
+    }
+    if (isCompacted(target.config))
+      throw configError({
+        field,
+        detail: `${field} is '${name}', which is compacted. One dead letter would replace another of its key.`,
+        hint: 'Choose a topic whose cleanup is delete.',
+      })
   }
   return configChange(config)
 }

@@ -45,8 +45,8 @@ export class ConsumedTopics {
   }
 
   /** As far as this broker knows. */
-  has(name: string): boolean {
-    return this.#metadata.topic(name) !== undefined
+  known(name: string): Topic | undefined {
+    return this.#metadata.topic(name)
   }
 
   /** The topic with at least the partitions of `key`. Error: 'topic-deleted'. */

@@ -5,6 +5,7 @@ import { hashPartition } from '../../log/port/partitioner.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { parkedRecords } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
@@ -61,6 +62,7 @@ export class DeadLetters {
     const name = group.config.deadLetterTopic!
     const target = await topics.byName(name)
     if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+    if (isCompacted(target.config)) throw new SynodError('invalid-config', `Topic '${name}' is compacted.`)
     const source = topics.byId(group.topicId)
     if (source === undefined || source.partitions.length < group.partitions.length)
       throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
@@ -118,6 +120,12 @@ export class DeadLetters {
     })
     return true
   }
+}
+
+/** Why the topic takes no dead letters. Compaction would let one of them replace another of its key. */
+export function deadLetterObstacle(target: Topic | undefined): 'gone' | 'compacted' | undefined {
+  if (target === undefined) return 'gone'
+  return isCompacted(target.config) ? 'compacted' : undefined
 }
 
 function hasDeadLetters(group: ConsumerGroup): boolean {

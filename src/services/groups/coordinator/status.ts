@@ -6,6 +6,7 @@ import { visitRecords } from '../machine/record-views.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import type { GroupPartitionView } from '../machine/views.ts'
 import type { Coordinator } from './coordinator.ts'
+import { deadLetterObstacle } from './dead-letters.ts'
 import { ignoreExpected } from './errors.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { CALL_SCAN_BYTES, lookaheadOf } from './lookahead.ts'
@@ -114,7 +115,10 @@ export async function measure(
     config: group.config,
     hasSelection: group.selection !== undefined,
     lost: group.lost,
-    isDeadLetterTopicGone: deadLetterTopic !== null && !leadership.host.topics.has(deadLetterTopic),
+    deadLetterObstacle:
+      deadLetterTopic === null
+        ? undefined
+        : deadLetterObstacle(leadership.host.topics.known(deadLetterTopic)),
     partitionCount: views.length,
     backlogMs: (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, unreadMs ?? 0),
     idleFetches,

@@ -24,7 +24,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly hasSelection?: boolean
   readonly partitionCount: number
   readonly lost: number
-  readonly isDeadLetterTopicGone: boolean
+  readonly deadLetterObstacle: 'gone' | 'compacted' | undefined
   /** Waiting records that have failed. The others were postponed, or wait for their key. */
   readonly retrying: number
   /** Waiting records that are not due yet. */
@@ -157,8 +157,10 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
         : `; the next is due ${nextDueInMs > 0 ? `in ${duration(nextDueInMs)}` : 'now'}`
     yield `${count(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
   }
-  if (facts.isDeadLetterTopicGone)
+  if (facts.deadLetterObstacle === 'gone')
     yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
+  else if (facts.deadLetterObstacle === 'compacted')
+    yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
   if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
@@ -235,7 +237,7 @@ function stuckText({ stuck }: Facts): string {
 function parkedText(facts: Facts): string {
   const { parked, mode, config } = facts
   const fate =
-    config.deadLetterTopic === null || facts.isDeadLetterTopicGone
+    config.deadLetterTopic === null || facts.deadLetterObstacle !== undefined
       ? `for an operator to ${mode === 'queue' ? 'replay or ' : ''}dismiss ${parked === 1 ? 'it' : 'them'}`
       : `to be copied to ${config.deadLetterTopic}`
   return `${count(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`

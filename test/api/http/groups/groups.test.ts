@@ -46,6 +46,10 @@ test('administering groups', async (t) => {
     const put = (body: object) => api.put(group).send(body)
     await put({ mode: 'Queue' }).expect(problem('invalid-field', { hint: /Did you mean 'queue'/ }))
     await put({ leaseMs: 5_000 }).expect(problem('unknown-field', { hint: /config\/leaseMs/ }))
+    await api
+      .put('/v1/topics/compacted')
+      .send({ config: { cleanup: 'compact' } })
+      .expect(201)
     const invalid = [
       { leaseMs: 30 },
       { attemptsMax: 0 },
@@ -54,6 +58,7 @@ test('administering groups', async (t) => {
       { order: 'key' },
       { deadLetterTopic: name },
       { deadLetterTopic: 'missing' },
+      { deadLetterTopic: 'compacted' },
     ]
     for (const config of invalid) await put({ config }).expect(problem('invalid-config'))
     await put({ config: { deadLetterTopic: '_synod.groups' } }).expect(400, /reserved/)

@@ -129,6 +129,20 @@ test('a dead letter stays parked until its copy is stored, and a successor does 
   })
 })
 
+test('dead letters stay parked while their topic is compacted', async (t) => {
+  const scene = await groupScene(t, { group: { attemptsMax: 1, deadLetterTopic: 'dead' } })
+  const { cluster } = scene
+  await cluster.topic('dead', { cleanup: 'compact' })
+  await scene.produce('a')
+  await scene.settle(all(await scene.fetch(), 'failed'))
+  await cluster.until(() =>
+    assert.match(cluster.broker(scene.coordinator()).warnings.join(), /dead-letter topic/),
+  )
+  const { parked, verdict } = await scene.describe()
+  assert.equal(parked, 1)
+  assert.match(verdict.message, /dead is compacted/)
+})
+
 test('dead-letter topics cannot form a cycle', async (t) => {
   const { cluster, ref, groups } = await groupScene(t)
   const retry = { topic: await cluster.topic('retries'), name: 'again' }

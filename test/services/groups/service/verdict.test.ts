@@ -30,7 +30,7 @@ const BEHIND: Facts = {
   delayed: 0,
   heldByKey: 0,
   lost: 0,
-  isDeadLetterTopicGone: false,
+  deadLetterObstacle: undefined,
   nextDueInMs: undefined,
   longestRunning: undefined,
   unknownPartitions: 0,
@@ -83,7 +83,7 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...IDLE, ...DEAD }, 'up-to-date', /go to dead\.$/],
   [{ ...IDLE, ...DEAD, parked: 1 }, 'parked', /^1 record waits to be copied to dead\.$/],
   [
-    { ...IDLE, ...DEAD, parked: 1, isDeadLetterTopicGone: true },
+    { ...IDLE, ...DEAD, parked: 1, deadLetterObstacle: 'gone' },
     'parked',
     /an operator.*dead does not exist.*Create/,
   ],
