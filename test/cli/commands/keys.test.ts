@@ -88,6 +88,8 @@ test('the commands for record keys', async (t) => {
       timeoutMs: 60_000,
     })
     assert.deepEqual(offsetsIn(await run('topic export state --from 2 --until 5')), [3])
+    for (const command of ['tail state --no-follow --json', 'topic export state'])
+      assert.deepEqual(offsetsIn(await run(`${command} --from -2`)), [3, 5], command)
 
     const folder = mkdtempSync(join(tmpdir(), 'synod-export-'))
     t.after(() => rmSync(folder, { recursive: true }))
@@ -105,5 +107,11 @@ test('the commands for record keys', async (t) => {
     await run('topic create copy --config cleanup=compact')
     await run('topic import copy', file)
     assert.equal(await run('value list copy'), '0@0 b {"n":1}\n0@1 a {"n":3}\n0@2 c {"n":5}')
+
+    await run('topic create wider --partitions 4 --config cleanup=compact')
+    await assert.rejects(run('topic import wider', file), { exitCode: 1, hint: /Use --repartition/ })
+    writeFileSync(file, '{"key":"a","value":1}\n{"value":2}\n')
+    await assert.rejects(run('topic import wider', file), /Line 2 has no key/)
+    assert.equal(await run('topic export wider'), '')
   })
 })

@@ -5,6 +5,7 @@ import { inSyncNeeded } from '../../../base/majority.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import { PositionSearch } from '../../service/read/position-search.ts'
 import { findTarget } from '../../service/read/start.ts'
 import { findPartition, findTopic } from '../../service/topics.ts'
 import { leadershipJson, leadershipShape } from '../api/cluster-schemas.ts'
@@ -176,7 +177,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         log.resolve(topic, partition, { kind: 'latest' }, freshness),
         at === undefined || position === undefined
           ? undefined
-          : log.resolve(topic, partition, position, freshness),
+          : new PositionSearch(c.env, topic, undefined).offsetOf(partition, position, freshness),
       ])
       const body = { topic: topic.name, partition, earliest, latest }
       return c.json(offset === undefined ? body : { ...body, offset }, 200)

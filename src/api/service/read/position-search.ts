@@ -1,4 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Freshness, StartPosition } from '../../../services/log/port/log.ts'
 import { SCAN_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
@@ -14,7 +15,7 @@ const STEP = {
   signal: undefined,
 }
 
-/** Converts the positions of one request to offsets. With a selection, the last N records are the last N that match. */
+/** Converts the positions of one request to offsets. The last N records are the last N that match, and that compaction has left. */
 export class PositionSearch {
   readonly #caller: Caller
   readonly #topic: Topic
@@ -29,7 +30,8 @@ export class PositionSearch {
 
   /** Errors: 'search-too-long', ClientGone, and those of `Log.resolve` and `Log.read`. */
   offsetOf(partition: number, position: StartPosition, freshness: Freshness | undefined): Promise<number> {
-    return position.kind === 'last' && this.#selection !== undefined
+    const isSparse = this.#selection !== undefined || isCompacted(this.#topic.config)
+    return position.kind === 'last' && isSparse
       ? this.#lastMatches(partition, position.count, freshness)
       : this.#caller.log.resolve(this.#topic, partition, position, freshness)
   }
@@ -51,7 +53,12 @@ export class PositionSearch {
       oldest = read.batches[0]?.baseOffset ?? oldest
       fromOffset = read.nextOffset
       if (left === 0 || fromOffset <= read.logStart) return Math.max(oldest, read.logStart)
-      if (this.#bytes >= SEARCH_BYTES_MAX) throw searchTooLong(count)
+      if (selection === undefined && fromOffset - left <= read.logStart) return read.logStart
+      if (this.#bytes >= SEARCH_BYTES_MAX) {
+        if (selection !== undefined) throw searchTooLong(count)
+        // The rest counts as if it had no gaps.
+        return fromOffset - left
+      }
       await meter.payOff('readBytesPerSecond', () => !account.isEnded)
       if (account.isEnded) throw new ClientGone('The client disconnected before its start was found.')
     }
