@@ -27,6 +27,9 @@ export interface ScanTools {
 /** In the unit of `pace`, where a step of a filter costs about 1. */
 const COST = { record: 48, filteredRecord: 256, filteredByte: 16, slice: 16 * 1024 }
 
+/** No ordinary filter takes more. A record that does counts as larger, so that the bounds of a scan and the caller's limit apply. */
+const STEPS_PER_BYTE = 128
+
 /** The state of one scan: where it is, what it has found, and what it has spent. Its caller supplies the batches. */
 export class Scan {
   readonly matcher: Matcher | undefined
@@ -143,7 +146,11 @@ export class Scan {
     }
     this.#credit -= Math.max(expected, work.steps)
     this.#scanned.records++
-    this.#scanned.bytes += Math.max(bytes.length, SCAN_LIMITS.recordBytesMin)
+    this.#scanned.bytes += Math.max(
+      bytes.length,
+      SCAN_LIMITS.recordBytesMin,
+      Math.floor(work.steps / STEPS_PER_BYTE),
+    )
     this.position = this.isBackward ? offset : offset + 1
     if (!isMatch) return
     this.#found.push(record)

@@ -96,4 +96,13 @@ test('scans', async (t) => {
       await cluster.refused(read(leader, { selection: { keys: ['k1'] } }), 'offset-trimmed')
     },
   )
+
+  await t.test('count a record as larger if it is built to make a filter slow', async () => {
+    const fromOffset = highWatermark(cluster, leader, topic)
+    for (const item of ['"xx"', '"\\x"'])
+      await put(['a', 'b', 'c'], `{"a":[${Array(100).fill(item).join()}]}`)
+    const request = { ...readAll(topic), fromOffset, selection: { filter: 'a:b' }, scanBytesMax: 3_000 }
+    const { scanned } = await new Scanner({ nowMs: () => 0 }).scan(partition, request)
+    assert.equal(scanned?.records, 4)
+  })
 })
