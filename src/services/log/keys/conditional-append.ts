@@ -7,7 +7,7 @@ import { withExpectedOffset } from '../records/record-batch.ts'
 import { isTombstoneRecord } from '../records/record-codec.ts'
 import type { KeyIndex } from './key-index.ts'
 import { CHECK_AGAIN } from './guards.ts'
-import { latestRecords } from './lookups.ts'
+import { findInLatest } from './lookups.ts'
 
 export interface ConditionalAppend {
   /** No other append may use this object. */
@@ -19,7 +19,7 @@ export interface ConditionalAppend {
 
 /**
  * Leader only. Stores the batch if its conditions hold at its slot (DESIGN.md#conditional-writes).
- * Errors: 'key-changed' {keyOffset}, and those of `latestRecords` and `Partition.append`.
+ * Errors: 'key-changed' {keyOffset}, and those of `findInLatest` and `Partition.append`.
  */
 export async function appendIf(
   index: KeyIndex,
@@ -34,7 +34,7 @@ export async function appendIf(
   try {
     for (let isConfirmed = false; clock.nowMs() < deadlineMs;) {
       guard.isOutdated = false
-      const error = await firstUnmet(index, conditions, keys)
+      const error = await firstUnmet(index, conditions, keys, () => clock.nowMs() >= deadlineMs)
       if (error === undefined) {
         try {
           return await append(batch)
@@ -59,26 +59,30 @@ export async function appendIf(
   } finally {
     guards.close(batch)
   }
-  throw new SynodError('overloaded', 'The condition could not be checked in time; nothing was stored.', {
+  throw tooLate()
+}
+
+function tooLate(): SynodError {
+  return new SynodError('overloaded', 'The condition could not be checked in time; nothing was stored.', {
     hint: 'Retry. If this repeats, other writers keep changing the key, or the partition is slow.',
     retryAfterMs: 200,
   })
 }
 
-async function firstUnmet(
+function firstUnmet(
   index: KeyIndex,
   conditions: readonly KeyCondition[],
   keys: readonly Buffer[],
+  isLate: () => boolean,
 ): Promise<SynodError | undefined> {
-  const records = await latestRecords(index, keys)
-  for (const [at, { expected }] of conditions.entries()) {
-    const record = records[at]
+  return findInLatest(index, keys, (record, at) => {
+    if (isLate()) throw tooLate()
+    const { expected } = conditions[at]!
     const keyOffset = record === undefined || isTombstoneRecord(record.bytes) ? NO_VALUE : record.offset
     // A writer that has read a key's history up to a tombstone may name the offset of that.
     const holds = expected === 'any' ? keyOffset !== NO_VALUE : [keyOffset, record?.offset].includes(expected)
-    if (!holds) return keyChanged(keys[at]!, keyOffset)
-  }
-  return undefined
+    return holds ? undefined : keyChanged(keys[at]!, keyOffset)
+  })
 }
 
 function keyChanged(key: Buffer, keyOffset: number): SynodError {

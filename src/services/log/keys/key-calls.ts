@@ -13,7 +13,7 @@ import { checkBatch, peekBatch } from '../records/record-batch.ts'
 import { Partition } from '../replica/partition.ts'
 import { appendIf, type ConditionalAppend } from './conditional-append.ts'
 import { indexBehind, KeyIndex } from './key-index.ts'
-import { hasStrays, latestRecords, tablePart } from './lookups.ts'
+import { findInLatest, hasStrays, tablePart } from './lookups.ts'
 
 export interface KeyReadCall {
   readonly freshness: Freshness | undefined
@@ -81,7 +81,10 @@ export function defineKeyCalls(
       async run(request, { group }) {
         const index = indexOf(await freshEnough(registry, group, 0, request))
         const key = Buffer.from(request.keyBase64, 'base64')
-        const [record] = await mapDamage(latestRecords(index, [key], request.holder), what)
+        const record = await mapDamage(
+          findInLatest(index, [key], (latest) => latest, request.holder),
+          what,
+        )
         return { batch: record && sparseBatch([record]) }
       },
     }),

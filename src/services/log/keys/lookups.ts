@@ -18,24 +18,27 @@ const CONCURRENT_SEEKS_MAX = 4
 const ATTEMPTS_MAX = 4
 
 /**
- * The latest record of each key, which may be a tombstone. It includes all that the replica had applied at the call.
+ * Shows `visit` the latest record of each key, which may be a tombstone, until it returns a result. One record is loaded at a time,
+ * because each may be large. The lookup includes all that the replica had applied at the call, and may start again.
  * Errors: 'key-index-behind', 'overloaded', and those of `Partition.read`.
  */
-export function latestRecords(
+export function findInLatest<Result>(
   index: KeyIndex,
   keys: readonly Buffer[],
+  visit: (record: EncodedRecord | undefined, at: number) => Result | undefined,
   holder?: Holder,
-): Promise<(EncodedRecord | undefined)[]> {
+): Promise<Result | undefined> {
   return look(index, holder, async (view) => {
     const offsets = await view.lastOffsets(keys, index.partition.highWatermark)
-    const records: (EncodedRecord | undefined)[] = []
-    for (const [at, offset] of offsets.entries())
-      records.push(offset === undefined ? undefined : await view.recordAt(offset, keys[at]!))
-    return records
+    for (const [at, offset] of offsets.entries()) {
+      const result = visit(offset === undefined ? undefined : await view.recordAt(offset, keys[at]!), at)
+      if (result !== undefined) return result
+    }
+    return undefined
   })
 }
 
-/** Whether the partition may hold a key that belongs in another one. Errors: as `latestRecords`. */
+/** Whether the partition may hold a key that belongs in another one. Errors: as `findInLatest`. */
 export function hasStrays(index: KeyIndex): Promise<boolean> {
   return look(index, undefined, async (view) => {
     let isFound = index.serving?.hasStrays === true
@@ -46,7 +49,7 @@ export function hasStrays(index: KeyIndex): Promise<boolean> {
   })
 }
 
-/** Reads the log in order, and keeps each record that the index shows as the last of its key. Errors: as `latestRecords`. */
+/** Reads the log in order, and keeps each record that the index shows as the last of its key. Errors: as `findInLatest`. */
 export function tablePart(index: KeyIndex, bounds: TableBounds, holder?: Holder): Promise<TablePart> {
   const { untilOffset, selection, recordsMax, bytesMax } = bounds
   const matcher = selection && matcherOf(selection)

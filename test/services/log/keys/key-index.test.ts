@@ -191,3 +191,16 @@ test('a follower serves what it has acknowledged, and a condition that fails tak
   await assert.rejects(cluster.finish(create()), { code: 'key-changed', facts: { keyOffset: 0 } })
   assert.equal(slotCount(cluster, leader, topic), slots)
 })
+
+test('conditions load no record after the first that fails', async (t) => {
+  const { cluster, topic } = await withTopic(t, ALONE, INDEXED)
+  const { append, covered } = keysAt(cluster, topic)
+  const keys = ['a', 'b', 'c', 'd']
+  await cluster.finish(append(keys, 'first'))
+  await covered()
+  const partition = partitionOn(cluster, 1, topic)
+  const read = t.mock.method(partition, 'read')
+  const conditions = keys.map((key) => ({ key, expected: 0 }))
+  await cluster.refused(append(keys, 'second', { conditions }), 'key-changed')
+  assert.equal(read.mock.callCount(), 2)
+})
