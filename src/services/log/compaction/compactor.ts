@@ -30,6 +30,8 @@ export class Compactor {
   #isRunning = false
   #pauseMs = PAUSE_MS.min
   #restsUntilMs = 0
+  /** Why the last round failed, until the next begins. */
+  #failure: string | undefined
   /** The first record that no round has compacted. Its time is in epoch milliseconds. */
   #oldest: { readonly from: number; readonly appendedAtMs: number } | undefined
   #trimmed = { shownFrom: 0, atMs: 0 }
@@ -40,10 +42,14 @@ export class Compactor {
     this.#parts = parts
   }
 
-  /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded'. */
+  /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', also while its rounds fail. */
   erase(erasure: Erasure): number | undefined {
     const ended = this.#ended.get(erasure.id)
-    if (ended !== undefined || this.#waiting.has(erasure.id)) return ended
+    if (ended !== undefined) return ended
+    if (this.#waiting.has(erasure.id)) {
+      if (this.#failure === undefined) return undefined
+      throw new SynodError('overloaded', this.#failure, { hint: 'Its leader keeps trying.' })
+    }
     if (this.#waiting.size >= ERASURES_MAX)
       throw new SynodError('overloaded', `${ERASURES_MAX} erasures are already waiting for this partition.`, {
         retryAfterMs: 5_000,
@@ -141,6 +147,7 @@ export class Compactor {
     const { turns, machine, host } = this.#parts
     const { clock } = host.loop
     const erasures = this.#mayErase ? [...this.#waiting.values()] : []
+    this.#failure = undefined
     return turns.run(async () => {
       const startedAtMs = clock.nowMs()
       await new Round(this.#parts, erasures).run(isOnlyErasing)
@@ -167,6 +174,7 @@ export class Compactor {
       // After a change of leader or settings, the next round starts soon. Other failures may repeat, and each can leave a copy in the log.
       const isOvertaken = isLeaderless(error) || replica.isStopped
       if (!isOvertaken) {
+        this.#failure = error instanceof SynodError ? error.message : 'The log of its leader says why.'
         this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS.max)
         this.#parts.logger.warn(
           { group: replica.group, reason: String(error), retryInMs: this.#pauseMs },

@@ -163,3 +163,15 @@ test('without keys, an erasure covers trimmed records, and a topic that was dele
   assert.deepEqual(await holding(ADDRESS), [])
   await done(running)
 })
+
+test('an erasure says why its rounds fail, and ends when they no longer do', async (t) => {
+  const { cluster, topic, erase, waits, done } = await scene(t)
+  const change = { config: { minInSync: 3 }, partitions: undefined }
+  await cluster.finish(cluster.ports(1).topics.alter(topic.name, change, undefined, BY_OPERATOR))
+  const follower = cluster.ids.findLast((id) => id !== cluster.leaderOf(topic))!
+  await cluster.stop(follower)
+  const operation = await erase('ada')
+  await waits(operation, /Partition 0 of 'orders' cannot be rewritten\. Fewer replicas are in sync/)
+  await cluster.open(follower)
+  await done(operation)
+})
