@@ -98,7 +98,7 @@ test('scans', async (t) => {
   )
 
   await t.test('count a record as larger if it is built to make a filter slow', async () => {
-    const fromOffset = highWatermark(cluster, leader, topic)
+    const fromOffset = partition.highWatermark
     for (const item of ['"xx"', '"\\x"'])
       await put(['a', 'b', 'c'], `{"a":[${Array(100).fill(item).join()}]}`)
     const request = { ...readAll(topic), fromOffset, selection: { filter: 'a:b' }, scanBytesMax: 3_000 }
