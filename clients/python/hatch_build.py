@@ -43,11 +43,13 @@ def write_adapted_document(file):
     document = yaml.load(HERE / "../../openapi/openapi.yaml")
     # The generated functions would demand credentials even where they are optional.
     del document["security"]
+    parameters = list(document["components"]["parameters"].values())
     for operations in document["paths"].values():
         for operation in operations.values():
             operation.pop("security", None)
-            for parameter in operation.get("parameters", []):
-                # The generator skips an operation with such a header.
-                if parameter.get("in") == "header" and parameter["schema"].get("format") == "date-time":
-                    parameter["schema"] = {"type": "string"}
+            parameters += operation.get("parameters", [])
+    for parameter in parameters:
+        # The generator skips an operation with such a header.
+        if parameter.get("in") == "header" and parameter["schema"].get("format") == "date-time":
+            parameter["schema"] = {"type": "string"}
     yaml.dump(document, file)
