@@ -23,6 +23,7 @@ type BatchOptions struct {
 	Cursor string
 	// Partitions are the only ones to read, if given.
 	Partitions []int
+	Selection  Selection
 	// Limit is the most records in a batch; 500 if zero. A batch also ends once its keys and values reach 2 MiB.
 	Limit int
 	// Wait is how long a batch waits for more records after its first; 200 ms if zero, not at all if negative.
@@ -33,19 +34,23 @@ type BatchOptions struct {
 // (see Subscription, or that of the context) is the last thing it yields. Leaving the loop closes the connection.
 func (c *Client) SubscribeBatches(ctx context.Context, topic string, options BatchOptions) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
-		// Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch.
-		feed := newFeed(c.brokers, topic, SubscribeOptions{
-			From: options.From, Cursor: options.Cursor, Partitions: options.Partitions,
-			Credit: Credit{Records: cmp.Or(options.Limit, 500)},
-		})
+		feed := options.feed(c.brokers, topic, defaultCredit.Bytes)
 		defer feed.close()
 		for {
-			batch, err := nextBatch(ctx, feed, cmp.Or(options.Wait, 200*time.Millisecond))
+			batch, err := nextBatch(ctx, feed, options.Wait)
 			if !yield(batch, err) || err != nil {
 				return
 			}
 		}
 	}
+}
+
+func (o BatchOptions) feed(brokers *brokers, topic string, bytes int) *feed {
+	// Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch.
+	return newFeed(brokers, topic, SubscribeOptions{
+		From: o.From, Cursor: o.Cursor, Partitions: o.Partitions, Selection: o.Selection,
+		Credit: Credit{Records: cmp.Or(o.Limit, 500), Bytes: bytes},
+	})
 }
 
 func nextBatch(ctx context.Context, feed *feed, wait time.Duration) (Batch, error) {
@@ -55,7 +60,7 @@ func nextBatch(ctx context.Context, feed *feed, wait time.Duration) (Batch, erro
 	}
 	var records []Record
 	size, credit := 0, feed.subscribe.Credit
-	for deadline := time.Now().Add(wait); len(frame) > 0; frame = feed.poll(ctx, deadline) {
+	for deadline := time.Now().Add(cmp.Or(wait, 200*time.Millisecond)); len(frame) > 0; frame = feed.poll(ctx, deadline) {
 		for _, next := range frame {
 			if err := feed.advance(next); err != nil {
 				return Batch{}, err

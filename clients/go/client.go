@@ -160,15 +160,7 @@ func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, o
 		encoded := base64.StdEncoding.EncodeToString([]byte(*options.Key))
 		params.Key, params.KeyBase64 = nil, &encoded
 	}
-	// Unlike Record-Header-*, this form carries any bytes and keeps the case of names. It is sorted so that retries are equal.
-	var headers []string
-	for name, value := range options.Headers {
-		headers = append(headers, name+"="+base64.StdEncoding.EncodeToString([]byte(value)))
-	}
-	slices.Sort(headers)
-	if list := strings.Join(headers, ","); list != "" {
-		params.RecordHeadersBase64 = &list
-	}
+	params.RecordHeadersBase64 = headerList(options.Headers)
 	content := []any{params, contentType, value}
 	receipts, err := options.store(write{topic, 1, content, func(identify generated.RequestEditorFn) ([]Receipt, error) {
 		response, err := c.api.ProduceRecordWithBody(ctx, topic, params, contentType, bytes.NewReader(value), identify)
@@ -179,6 +171,17 @@ func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, o
 		return Receipt{}, err
 	}
 	return receipts[0], nil
+}
+
+// headerList builds Record-Headers-Base64. Unlike Record-Header-*, it carries any bytes and keeps the case of names. It is sorted
+// so that retries are equal.
+func headerList(headers map[string]string) *string {
+	var list []string
+	for name, value := range headers {
+		list = append(list, name+"="+base64.StdEncoding.EncodeToString([]byte(value)))
+	}
+	slices.Sort(list)
+	return given(strings.Join(list, ","))
 }
 
 // ReadBytes returns the raw value of one record. A tombstone has no value.
@@ -200,6 +203,10 @@ type PageOptions struct {
 	From string
 	// Cursor continues after the page that returned this cursor.
 	Cursor string
+	// Selection and NewestFirst are not part of a cursor: repeat them for each page.
+	Selection Selection
+	// NewestFirst reads backwards, by default from the end.
+	NewestFirst bool
 	// Limit is 100 if it is 0, and at most 1,000.
 	Limit int
 	// Wait is how long to wait for a record if there is none yet, at most a minute. It extends the default timeout.
@@ -219,7 +226,10 @@ func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions
 	if options.Wait > 0 {
 		params.Wait = given(fmt.Sprintf("%dms", options.Wait.Milliseconds()))
 	}
-	response, err := c.api.ReadTopic(ctx, topic, params)
+	if options.NewestFirst {
+		params.Order = (*generated.ReadTopicParamsOrder)(given("newest"))
+	}
+	response, err := c.api.ReadTopic(ctx, topic, params, options.Selection.addToQuery)
 	var page Page
 	err = decode(response, err, &page)
 	return page, err

@@ -18,6 +18,10 @@ type feed struct {
 	// cursor is the position after the last frame returned; the next session starts here.
 	cursor  string
 	session *session
+	// restart, if set, returns the cursor for each new session.
+	restart func(context.Context) (string, error)
+	// onBegin, if set, gets each subscribed frame, or each events frame of a watch.
+	onBegin func(*serverFrame)
 }
 
 func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
@@ -33,17 +37,14 @@ func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
 	maps.Copy(positions, options.Positions)
 	return &feed{connector: connector{brokers: brokers}, positions: positions, subscribe: subscribeFrame{
 		Type: "subscribe", ID: subscriptionID, SID: subscriptionID,
-		Topic: topic, Partitions: options.Partitions, From: startOf(options), Credit: credit,
+		Topic: topic, Partitions: options.Partitions, From: startOf(options), Selection: options.Selection, Credit: &credit,
 	}}
 }
 
 // next returns the records of the next frame, reconnecting as needed.
 func (f *feed) next(ctx context.Context) ([]sizedRecord, error) {
 	for {
-		if f.session == nil {
-			f.session = f.open(f.startFrame())
-		}
-		frame, err := f.session.next(ctx)
+		frame, err := f.nextFrame(ctx)
 		if err == nil {
 			if records := f.take(frame); len(records) > 0 {
 				return records, nil
@@ -59,6 +60,18 @@ func (f *feed) next(ctx context.Context) ([]sizedRecord, error) {
 			return nil, err
 		}
 	}
+}
+
+func (f *feed) nextFrame(ctx context.Context) (_ *serverFrame, err error) {
+	if f.session == nil {
+		if f.restart != nil {
+			if f.cursor, err = f.restart(ctx); err != nil {
+				return nil, err
+			}
+		}
+		f.session = f.open(f.startFrame())
+	}
+	return f.session.next(ctx)
 }
 
 // poll returns the records of the current session's next frame, if it arrives by the deadline. Errors are left to next.
@@ -110,6 +123,9 @@ func (f *feed) take(frame *serverFrame) []sizedRecord {
 		return frame.records
 	}
 	f.subscribed()
+	if f.onBegin != nil {
+		f.onBegin(frame)
+	}
 	// "latest" or a time is resolved once, so that it means the same after every reconnect.
 	if f.cursor == "" {
 		f.cursor = frame.Cursor

@@ -27,6 +27,7 @@ type serverFrame struct {
 	Problem   *generated.Problem `json:"problem"`
 	Lost      lostRecords        `json:"lost"`
 	Records   []frameRecord      `json:"records"`
+	Events    []feedEvent        `json:"events"`
 	// records are Records with their values.
 	records []sizedRecord
 }
@@ -53,6 +54,11 @@ func (l *lostRecords) UnmarshalJSON(data []byte) error {
 		return json.Unmarshal(data, &l.ids)
 	}
 	return json.Unmarshal(data, &l.count)
+}
+
+type feedEvent struct {
+	Type   string   `json:"type"`
+	Topics []string `json:"topics"`
 }
 
 type position struct {

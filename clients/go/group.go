@@ -37,6 +37,8 @@ type ConsumeOptions struct {
 	// StopTimeout is how long the records in progress may take after the context has ended. Then they are aborted and
 	// released. Zero means no limit.
 	StopTimeout time.Duration
+	// Selection limits a new group to these records. If the group has another one, joining fails with group-config-differs.
+	Selection Selection
 	// ManualAck requires a call of Done, Fail or Release for every record before the consumer is closed. The loop gets further
 	// records meanwhile, up to 5,000. In ordered mode, a record only counts as done once all before it in its partition are.
 	ManualAck bool
@@ -62,13 +64,14 @@ func (c *Client) Consume(topic string, options ConsumeOptions) *Consumer {
 	return &Consumer{brokers: c.brokers, topic: topic, options: options, batching: singly}
 }
 
-// ConsumeBatchesOptions are optional, except for Group. See ConsumeOptions for the first five.
+// ConsumeBatchesOptions are optional, except for Group. See ConsumeOptions for the first six.
 type ConsumeBatchesOptions struct {
 	Group       string
 	Mode        GroupMode
 	From        string
 	Member      string
 	StopTimeout time.Duration
+	Selection   Selection
 	// Limit is the most records in a batch: 100 if zero, up to 1,000.
 	Limit int
 	// Wait is how long a record waits for its batch to fill: 100 ms if zero, not at all if negative, up to a minute.
@@ -79,7 +82,7 @@ type ConsumeBatchesOptions struct {
 // records of one partition.
 func (c *Client) ConsumeBatches(ctx context.Context, topic string, options ConsumeBatchesOptions) iter.Seq2[[]*GroupRecord, error] {
 	return func(yield func([]*GroupRecord, error) bool) {
-		consumer := c.Consume(topic, ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, false})
+		consumer := c.Consume(topic, ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, options.Selection, false})
 		consumer.batching = inBatches(options.Limit, options.Wait)
 		consumer.loop(ctx, yield)
 	}

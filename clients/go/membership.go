@@ -60,6 +60,7 @@ func join(brokers *brokers, topic string, options ConsumeOptions, batching batch
 		connector: connector{brokers: brokers},
 		subscribe: subscribeFrame{
 			Type: "subscribe", ID: subscriptionID, SID: subscriptionID, Topic: topic, From: options.From,
+			Selection: options.Selection, Credit: &Credit{},
 			Group: &sessionGroup{Name: options.Group, Mode: options.Mode, Member: options.Member},
 		},
 	}

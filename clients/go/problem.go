@@ -2,6 +2,7 @@ package synod
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -32,6 +33,15 @@ func (p *Problem) RetryAfter() time.Duration {
 		return 0
 	}
 	return time.Duration(*p.RetryAfterMs) * time.Millisecond
+}
+
+// codeOf is empty unless the error is a *Problem.
+func codeOf(err error) generated.ErrorCode {
+	var problem *Problem
+	if errors.As(err, &problem) {
+		return problem.Code
+	}
+	return ""
 }
 
 // NoResponse means that no broker responded, or that the connection broke first.

@@ -127,10 +127,11 @@ type NewRecord struct {
 }
 
 type newRecordHead struct {
-	Key       *string           `json:"key,omitempty"`
-	Headers   map[string]string `json:"headers,omitempty"`
-	Partition *int              `json:"partition,omitempty"`
-	Timestamp *time.Time        `json:"timestamp,omitempty"`
+	Key               *string           `json:"key,omitempty"`
+	Headers           map[string]string `json:"headers,omitempty"`
+	Partition         *int              `json:"partition,omitempty"`
+	Timestamp         *time.Time        `json:"timestamp,omitempty"`
+	ExpectedKeyOffset *int64            `json:"expectedKeyOffset,omitempty"`
 	binaryFields
 }
 
@@ -209,6 +210,13 @@ func (n NewRecord) At(timestamp time.Time) NewRecord {
 	return n
 }
 
+// IfKeyAt makes Produce fail with key-changed unless the latest record of this record's key has the offset. With -1, the key
+// must have no value. All records of the call must go to one partition, and the topic needs keyIndex.
+func (n NewRecord) IfKeyAt(offset int64) NewRecord {
+	n.head.ExpectedKeyOffset = &offset
+	return n
+}
+
 // batchBody writes the values itself, because encoding/json would compact and escape them.
 func batchBody(records []NewRecord) ([]byte, error) {
 	var body bytes.Buffer
@@ -270,7 +278,7 @@ type Page struct {
 	Records []Record `json:"records"`
 	// Cursor is where the next page begins.
 	Cursor string `json:"cursor"`
-	// UpToDate: there was nothing more to read.
+	// UpToDate: there was nothing more to read. Otherwise continue at the cursor, even if this page is empty.
 	UpToDate bool `json:"upToDate"`
 }
 

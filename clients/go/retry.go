@@ -53,6 +53,10 @@ func isHarmlessTwice(request *http.Request) bool {
 	if strings.HasSuffix(request.URL.Path, "/v1/tokens") {
 		return true
 	}
+	// A second erasure of the same keys removes what the first one would.
+	if request.Method == http.MethodPost && strings.HasSuffix(request.URL.Path, "/erase") {
+		return true
+	}
 	return request.Header.Get("Idempotency-Key") != "" || request.Header.Get("Producer-Id") != ""
 }
 

@@ -1,6 +1,7 @@
 package synod
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,15 +34,23 @@ type Credit struct {
 }
 
 type subscribeFrame struct {
-	Type       string        `json:"type"`
-	ID         string        `json:"id"`
-	SID        string        `json:"sid"`
-	Topic      string        `json:"topic"`
-	Partitions []int         `json:"partitions,omitempty"`
-	From       string        `json:"from,omitempty"`
-	Cursor     string        `json:"cursor,omitempty"`
-	Credit     Credit        `json:"credit"`
-	Group      *sessionGroup `json:"group,omitempty"`
+	Type       string    `json:"type"`
+	ID         string    `json:"id"`
+	SID        string    `json:"sid"`
+	Topic      string    `json:"topic,omitempty"`
+	Partitions []int     `json:"partitions,omitempty"`
+	From       string    `json:"from,omitempty"`
+	Cursor     string    `json:"cursor,omitempty"`
+	Selection  Selection `json:"selection,omitzero"`
+	// Credit is nil for a watch.
+	Credit *Credit       `json:"credit,omitempty"`
+	Group  *sessionGroup `json:"group,omitempty"`
+	watchFields
+}
+
+type watchFields struct {
+	Feed    string `json:"feed,omitempty"`
+	Pattern string `json:"pattern,omitempty"`
 }
 
 type sessionGroup struct {
@@ -81,7 +90,8 @@ type session struct {
 // openSession starts to connect. Errors are reported by next.
 func openSession(brokers *brokers, broker *url.URL, subscribe subscribeFrame) *session {
 	// Room for the subscribed frame, and at worst one frame per record.
-	made := &session{brokers: brokers, credit: subscribe.Credit, frames: make(chan *serverFrame, subscribe.Credit.Records+1)}
+	credit := *cmp.Or(subscribe.Credit, &Credit{})
+	made := &session{brokers: brokers, credit: credit, frames: make(chan *serverFrame, credit.Records+1)}
 	made.life, made.close = context.WithCancel(context.Background())
 	go func() {
 		defer close(made.frames)
@@ -131,7 +141,7 @@ func dial(ctx context.Context, httpClient *http.Client, broker *url.URL, credent
 	return socket, nil
 }
 
-// next returns the next records or subscribed frame, or any frame of a group. Buffered frames come before the error that
+// next returns the next records, subscribed or events frame, or any frame of a group. Buffered frames come before the error that
 // ended the session.
 func (s *session) next(ctx context.Context) (*serverFrame, error) {
 	select {
@@ -196,7 +206,11 @@ func (s *session) read(isGroup bool) error {
 		if !isGroup && frame.Type == "reset" {
 			return trimmed(frame.Lost.count)
 		}
-		if !isGroup && frame.Type != "records" && frame.Type != "subscribed" {
+		if !isGroup && frame.Type != "records" && frame.Type != "subscribed" && frame.Type != "events" {
+			continue
+		}
+		// A frame without records costs no credit, so those must not pile up.
+		if !isGroup && frame.Type == "records" && len(frame.records) == 0 && len(s.frames) > 0 {
 			continue
 		}
 		select {

@@ -18,6 +18,7 @@ type StreamOptions struct {
 	From string
 	// Partition is the only one to read, if given.
 	Partition *int
+	Selection Selection
 	// Follow keeps the stream open for new records.
 	Follow bool
 	// ReadAfter lists receipts of writes that the read must see, at any broker.
@@ -41,7 +42,7 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 		params.Partition = &partition
 	}
 	return func(yield func(Record, error) bool) {
-		response, err := c.api.StreamTopic(ctx, topic, params)
+		response, err := c.api.StreamTopic(ctx, topic, params, options.Selection.addToQuery)
 		if err != nil {
 			yield(Record{}, err)
 			return

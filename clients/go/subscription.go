@@ -21,6 +21,7 @@ type SubscribeOptions struct {
 	Cursor string
 	// Partitions are the only ones to read, if given.
 	Partitions []int
+	Selection  Selection
 	// Credit limits the buffer for a slow consumer. Zero fields default to 2,000 records and 2 MiB.
 	Credit Credit
 }

@@ -11,13 +11,14 @@ import (
 
 const concurrencyMax = 1_000
 
-// WorkOptions are optional, except for Group. See ConsumeOptions for the first five.
+// WorkOptions are optional, except for Group. See ConsumeOptions for the first six.
 type WorkOptions struct {
 	Group       string
 	Mode        GroupMode
 	From        string
 	Member      string
 	StopTimeout time.Duration
+	Selection   Selection
 	// Concurrency is the most handlers that run at once: 1 if zero, up to 1,000. In ordered mode, one runs per partition.
 	Concurrency int
 	// OnError gets the error or *Panic of a handler that was not aborted, on that handler's goroutine. If it is nil, the
@@ -32,6 +33,7 @@ type WorkBatchOptions struct {
 	From        string
 	Member      string
 	StopTimeout time.Duration
+	Selection   Selection
 	Concurrency int
 	Limit       int
 	Wait        time.Duration
@@ -57,14 +59,14 @@ func (c *Client) Work(ctx context.Context, topic string, options WorkOptions, ha
 	if options.OnError != nil {
 		workers.onError = func(records []*GroupRecord, err error) { options.OnError(records[0], err) }
 	}
-	joining := ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, false}
+	joining := ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, options.Selection, false}
 	return workers.work(ctx, c.brokers, topic, joining, singly)
 }
 
 // WorkBatch is like Work, but hands over batches. In ordered mode, they are consecutive records of one partition.
 func (c *Client) WorkBatch(ctx context.Context, topic string, options WorkBatchOptions, handler BatchHandler) error {
 	workers := pool{options.Concurrency, handler, options.OnError}
-	joining := ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, false}
+	joining := ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, options.Selection, false}
 	return workers.work(ctx, c.brokers, topic, joining, inBatches(options.Limit, options.Wait))
 }
 

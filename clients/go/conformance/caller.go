@@ -29,6 +29,10 @@ func call(ctx context.Context, url, topic, action string) error {
 		return err
 	}
 	log.Printf("%+v %#v", client, client)
+	record, selection := synod.Text("a"), synod.Selection{}
+	if key := os.Getenv("RECORD_KEY"); key != "" {
+		record, selection.Keys = record.WithKey(key), []string{key}
+	}
 	switch action {
 	case "work":
 		return client.Work(ctx, topic, synod.WorkOptions{Group: "g"}, func(_ context.Context, record *synod.GroupRecord) error {
@@ -42,7 +46,7 @@ func call(ctx context.Context, url, topic, action string) error {
 		}
 		return err
 	case "subscribe":
-		for record, err := range client.Subscribe(topic, synod.SubscribeOptions{}).Records(ctx) {
+		for record, err := range client.Subscribe(topic, synod.SubscribeOptions{Selection: selection}).Records(ctx) {
 			if err != nil {
 				return err
 			}
@@ -52,7 +56,7 @@ func call(ctx context.Context, url, topic, action string) error {
 	}
 	count, _ := strconv.Atoi(os.Getenv("COUNT"))
 	for range max(count, 1) {
-		records := []synod.NewRecord{synod.Text("a")}
+		records := []synod.NewRecord{record}
 		if _, err := client.Produce(synod.WithTriesMax(ctx, 3), topic, records, synod.ProduceOptions{}); err != nil {
 			return err
 		}

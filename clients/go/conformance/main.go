@@ -38,6 +38,8 @@ func main() {
 	report("subscribe", func() { records.subscribe(ctx) })
 	report("hard-json", func() { hardJSON(ctx, client) })
 	report("binary-keys", func() { binaryKeys(ctx, client) })
+	report("keys", func() { keys(ctx, client) })
+	report("table", func() { table(ctx, must(synod.New(urls))) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})
 	report("not-found", func() { notFound(ctx, client) })

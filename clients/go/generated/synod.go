@@ -99,6 +99,12 @@ const (
 	ErrorCodeInvalidOffset          ErrorCode = "invalid-offset"
 	ErrorCodeInvalidParameter       ErrorCode = "invalid-parameter"
 	ErrorCodeIssuerUnavailable      ErrorCode = "issuer-unavailable"
+	ErrorCodeKeyChanged             ErrorCode = "key-changed"
+	ErrorCodeKeyIndexBehind         ErrorCode = "key-index-behind"
+	ErrorCodeKeyIndexRequired       ErrorCode = "key-index-required"
+	ErrorCodeKeyMisplaced           ErrorCode = "key-misplaced"
+	ErrorCodeKeyNotFound            ErrorCode = "key-not-found"
+	ErrorCodeKeyRequired            ErrorCode = "key-required"
 	ErrorCodeMalformedJson          ErrorCode = "malformed-json"
 	ErrorCodeMalformedRequest       ErrorCode = "malformed-request"
 	ErrorCodeMemberFenced           ErrorCode = "member-fenced"
@@ -122,10 +128,12 @@ const (
 	ErrorCodeProducerFenced         ErrorCode = "producer-fenced"
 	ErrorCodeRateLimited            ErrorCode = "rate-limited"
 	ErrorCodeReassignmentInProgress ErrorCode = "reassignment-in-progress"
+	ErrorCodeRecordRemoved          ErrorCode = "record-removed"
 	ErrorCodeRecordTooLarge         ErrorCode = "record-too-large"
 	ErrorCodeReplicaBehind          ErrorCode = "replica-behind"
 	ErrorCodeReplicaDamaged         ErrorCode = "replica-damaged"
 	ErrorCodeRequestTimeout         ErrorCode = "request-timeout"
+	ErrorCodeSearchTooLong          ErrorCode = "search-too-long"
 	ErrorCodeSequenceGap            ErrorCode = "sequence-gap"
 	ErrorCodeTokenExpired           ErrorCode = "token-expired"
 	ErrorCodeTooManyGroups          ErrorCode = "too-many-groups"
@@ -182,6 +190,18 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeIssuerUnavailable:
 		return true
+	case ErrorCodeKeyChanged:
+		return true
+	case ErrorCodeKeyIndexBehind:
+		return true
+	case ErrorCodeKeyIndexRequired:
+		return true
+	case ErrorCodeKeyMisplaced:
+		return true
+	case ErrorCodeKeyNotFound:
+		return true
+	case ErrorCodeKeyRequired:
+		return true
 	case ErrorCodeMalformedJson:
 		return true
 	case ErrorCodeMalformedRequest:
@@ -228,6 +248,8 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeReassignmentInProgress:
 		return true
+	case ErrorCodeRecordRemoved:
+		return true
 	case ErrorCodeRecordTooLarge:
 		return true
 	case ErrorCodeReplicaBehind:
@@ -235,6 +257,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeReplicaDamaged:
 		return true
 	case ErrorCodeRequestTimeout:
+		return true
+	case ErrorCodeSearchTooLong:
 		return true
 	case ErrorCodeSequenceGap:
 		return true
@@ -626,6 +650,7 @@ func (e LeadershipReason) Valid() bool {
 // Defines values for OperationKind.
 const (
 	DrainBroker     OperationKind = "drain-broker"
+	Erase           OperationKind = "erase"
 	MoveReplicas    OperationKind = "move-replicas"
 	Rebalance       OperationKind = "rebalance"
 	RemoveBroker    OperationKind = "remove-broker"
@@ -639,6 +664,8 @@ const (
 func (e OperationKind) Valid() bool {
 	switch e {
 	case DrainBroker:
+		return true
+	case Erase:
 		return true
 	case MoveReplicas:
 		return true
@@ -925,13 +952,19 @@ func (e StopImpact) Valid() bool {
 
 // Defines values for TopicConfigCleanup.
 const (
-	TopicConfigCleanupDelete TopicConfigCleanup = "delete"
-	TopicConfigCleanupNone   TopicConfigCleanup = "none"
+	TopicConfigCleanupCompact       TopicConfigCleanup = "compact"
+	TopicConfigCleanupCompactDelete TopicConfigCleanup = "compact-delete"
+	TopicConfigCleanupDelete        TopicConfigCleanup = "delete"
+	TopicConfigCleanupNone          TopicConfigCleanup = "none"
 )
 
 // Valid indicates whether the value is a known member of the TopicConfigCleanup enum.
 func (e TopicConfigCleanup) Valid() bool {
 	switch e {
+	case TopicConfigCleanupCompact:
+		return true
+	case TopicConfigCleanupCompactDelete:
+		return true
 	case TopicConfigCleanupDelete:
 		return true
 	case TopicConfigCleanupNone:
@@ -979,13 +1012,19 @@ func (e TopicConfigPartitioner) Valid() bool {
 
 // Defines values for TopicConfigChangeCleanup.
 const (
-	TopicConfigChangeCleanupDelete TopicConfigChangeCleanup = "delete"
-	TopicConfigChangeCleanupNone   TopicConfigChangeCleanup = "none"
+	TopicConfigChangeCleanupCompact       TopicConfigChangeCleanup = "compact"
+	TopicConfigChangeCleanupCompactDelete TopicConfigChangeCleanup = "compact-delete"
+	TopicConfigChangeCleanupDelete        TopicConfigChangeCleanup = "delete"
+	TopicConfigChangeCleanupNone          TopicConfigChangeCleanup = "none"
 )
 
 // Valid indicates whether the value is a known member of the TopicConfigChangeCleanup enum.
 func (e TopicConfigChangeCleanup) Valid() bool {
 	switch e {
+	case TopicConfigChangeCleanupCompact:
+		return true
+	case TopicConfigChangeCleanupCompactDelete:
+		return true
 	case TopicConfigChangeCleanupDelete:
 		return true
 	case TopicConfigChangeCleanupNone:
@@ -1088,6 +1127,24 @@ func (e ConsistencyQuery) Valid() bool {
 	}
 }
 
+// Defines values for KeyEncodingQuery.
+const (
+	KeyEncodingQueryBase64url KeyEncodingQuery = "base64url"
+	KeyEncodingQueryText      KeyEncodingQuery = "text"
+)
+
+// Valid indicates whether the value is a known member of the KeyEncodingQuery enum.
+func (e KeyEncodingQuery) Valid() bool {
+	switch e {
+	case KeyEncodingQueryBase64url:
+		return true
+	case KeyEncodingQueryText:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for LinearizableQuery.
 const (
 	LinearizableQueryFalse LinearizableQuery = "false"
@@ -1118,6 +1175,24 @@ func (e ModeQuery) Valid() bool {
 	case ModeQueryOrdered:
 		return true
 	case ModeQueryQueue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for OrderQuery.
+const (
+	OrderQueryNewest OrderQuery = "newest"
+	OrderQueryOldest OrderQuery = "oldest"
+)
+
+// Valid indicates whether the value is a known member of the OrderQuery enum.
+func (e OrderQuery) Valid() bool {
+	switch e {
+	case OrderQueryNewest:
+		return true
+	case OrderQueryOldest:
 		return true
 	default:
 		return false
@@ -1520,6 +1595,204 @@ func (e IngestRecordsParamsReceipts) Valid() bool {
 	}
 }
 
+// Defines values for ReadTableParamsConsistency.
+const (
+	ReadTableParamsConsistencyLeader       ReadTableParamsConsistency = "leader"
+	ReadTableParamsConsistencyLinearizable ReadTableParamsConsistency = "linearizable"
+	ReadTableParamsConsistencyLocal        ReadTableParamsConsistency = "local"
+)
+
+// Valid indicates whether the value is a known member of the ReadTableParamsConsistency enum.
+func (e ReadTableParamsConsistency) Valid() bool {
+	switch e {
+	case ReadTableParamsConsistencyLeader:
+		return true
+	case ReadTableParamsConsistencyLinearizable:
+		return true
+	case ReadTableParamsConsistencyLocal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsKeyEncoding.
+const (
+	DeleteValueParamsKeyEncodingBase64url DeleteValueParamsKeyEncoding = "base64url"
+	DeleteValueParamsKeyEncodingText      DeleteValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsKeyEncoding enum.
+func (e DeleteValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case DeleteValueParamsKeyEncodingBase64url:
+		return true
+	case DeleteValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsAcks.
+const (
+	DeleteValueParamsAcksAll      DeleteValueParamsAcks = "all"
+	DeleteValueParamsAcksMajority DeleteValueParamsAcks = "majority"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsAcks enum.
+func (e DeleteValueParamsAcks) Valid() bool {
+	switch e {
+	case DeleteValueParamsAcksAll:
+		return true
+	case DeleteValueParamsAcksMajority:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsRedirect.
+const (
+	DeleteValueParamsRedirectFalse DeleteValueParamsRedirect = "false"
+	DeleteValueParamsRedirectTrue  DeleteValueParamsRedirect = "true"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsRedirect enum.
+func (e DeleteValueParamsRedirect) Valid() bool {
+	switch e {
+	case DeleteValueParamsRedirectFalse:
+		return true
+	case DeleteValueParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for DeleteValueParamsIfNoneMatch.
+const (
+	DeleteValueParamsIfNoneMatchAsterisk DeleteValueParamsIfNoneMatch = "*"
+)
+
+// Valid indicates whether the value is a known member of the DeleteValueParamsIfNoneMatch enum.
+func (e DeleteValueParamsIfNoneMatch) Valid() bool {
+	switch e {
+	case DeleteValueParamsIfNoneMatchAsterisk:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetValueParamsKeyEncoding.
+const (
+	GetValueParamsKeyEncodingBase64url GetValueParamsKeyEncoding = "base64url"
+	GetValueParamsKeyEncodingText      GetValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the GetValueParamsKeyEncoding enum.
+func (e GetValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case GetValueParamsKeyEncodingBase64url:
+		return true
+	case GetValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetValueParamsConsistency.
+const (
+	GetValueParamsConsistencyLeader       GetValueParamsConsistency = "leader"
+	GetValueParamsConsistencyLinearizable GetValueParamsConsistency = "linearizable"
+	GetValueParamsConsistencyLocal        GetValueParamsConsistency = "local"
+)
+
+// Valid indicates whether the value is a known member of the GetValueParamsConsistency enum.
+func (e GetValueParamsConsistency) Valid() bool {
+	switch e {
+	case GetValueParamsConsistencyLeader:
+		return true
+	case GetValueParamsConsistencyLinearizable:
+		return true
+	case GetValueParamsConsistencyLocal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsKeyEncoding.
+const (
+	PutValueParamsKeyEncodingBase64url PutValueParamsKeyEncoding = "base64url"
+	PutValueParamsKeyEncodingText      PutValueParamsKeyEncoding = "text"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsKeyEncoding enum.
+func (e PutValueParamsKeyEncoding) Valid() bool {
+	switch e {
+	case PutValueParamsKeyEncodingBase64url:
+		return true
+	case PutValueParamsKeyEncodingText:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsAcks.
+const (
+	PutValueParamsAcksAll      PutValueParamsAcks = "all"
+	PutValueParamsAcksMajority PutValueParamsAcks = "majority"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsAcks enum.
+func (e PutValueParamsAcks) Valid() bool {
+	switch e {
+	case PutValueParamsAcksAll:
+		return true
+	case PutValueParamsAcksMajority:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsRedirect.
+const (
+	PutValueParamsRedirectFalse PutValueParamsRedirect = "false"
+	PutValueParamsRedirectTrue  PutValueParamsRedirect = "true"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsRedirect enum.
+func (e PutValueParamsRedirect) Valid() bool {
+	switch e {
+	case PutValueParamsRedirectFalse:
+		return true
+	case PutValueParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for PutValueParamsIfNoneMatch.
+const (
+	PutValueParamsIfNoneMatchAsterisk PutValueParamsIfNoneMatch = "*"
+)
+
+// Valid indicates whether the value is a known member of the PutValueParamsIfNoneMatch enum.
+func (e PutValueParamsIfNoneMatch) Valid() bool {
+	switch e {
+	case PutValueParamsIfNoneMatchAsterisk:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetOffsetsParamsLinearizable.
 const (
 	GetOffsetsParamsLinearizableFalse GetOffsetsParamsLinearizable = "false"
@@ -1589,6 +1862,24 @@ func (e ReadPageParamsRedirect) Valid() bool {
 	case ReadPageParamsRedirectFalse:
 		return true
 	case ReadPageParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ReadPageParamsOrder.
+const (
+	ReadPageParamsOrderNewest ReadPageParamsOrder = "newest"
+	ReadPageParamsOrderOldest ReadPageParamsOrder = "oldest"
+)
+
+// Valid indicates whether the value is a known member of the ReadPageParamsOrder enum.
+func (e ReadPageParamsOrder) Valid() bool {
+	switch e {
+	case ReadPageParamsOrderNewest:
+		return true
+	case ReadPageParamsOrderOldest:
 		return true
 	default:
 		return false
@@ -1667,6 +1958,24 @@ func (e ReadTopicParamsRedirect) Valid() bool {
 	case ReadTopicParamsRedirectFalse:
 		return true
 	case ReadTopicParamsRedirectTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ReadTopicParamsOrder.
+const (
+	ReadTopicParamsOrderNewest ReadTopicParamsOrder = "newest"
+	ReadTopicParamsOrderOldest ReadTopicParamsOrder = "oldest"
+)
+
+// Valid indicates whether the value is a known member of the ReadTopicParamsOrder enum.
+func (e ReadTopicParamsOrder) Valid() bool {
+	switch e {
+	case ReadTopicParamsOrderNewest:
+		return true
+	case ReadTopicParamsOrderOldest:
 		return true
 	default:
 		return false
@@ -2040,6 +2349,15 @@ type CreatedKey struct {
 	Name string `json:"name"`
 }
 
+// Erasure defines model for Erasure.
+type Erasure struct {
+	// Keys The keys whose records are erased.
+	Keys *[]string `json:"keys,omitempty"`
+
+	// KeysBase64 More keys: any bytes, in base64.
+	KeysBase64 *[]string `json:"keysBase64,omitempty"`
+}
+
 // ErrorCode The machine-readable error code.
 type ErrorCode string
 
@@ -2198,6 +2516,9 @@ type GroupInfo struct {
 	Paused    bool            `json:"paused"`
 	Positions []GroupPosition `json:"positions"`
 
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
+
 	// Topic The name of a topic.
 	Topic string `json:"topic"`
 }
@@ -2259,7 +2580,7 @@ type GroupPartition struct {
 	// HighWatermark The end of the partition. Omitted, like `lag`, if no replica responded.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
-	// Lag Retained records that are neither acknowledged nor parked.
+	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag *int64 `json:"lag,omitempty"`
 
 	// Leased Records that queue workers or HTTP workers hold. Members report theirs in `members`.
@@ -2353,6 +2674,9 @@ type GroupSpec struct {
 
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode *GroupMode `json:"mode,omitempty"`
+
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
 }
 
 // GroupStatus defines model for GroupStatus.
@@ -2370,7 +2694,7 @@ type GroupStatus struct {
 	// Id Changes if the group is deleted and created again.
 	Id string `json:"id"`
 
-	// Lag Retained records that are neither acknowledged nor parked.
+	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag int64 `json:"lag"`
 
 	// LagMs The age of the oldest record that counts as lag, or 0.
@@ -2405,6 +2729,9 @@ type GroupStatus struct {
 	// Rates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
 	Rates *GroupRates `json:"rates,omitempty"`
 
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
+
 	// StuckPartitions Ordered partitions that wait for a failing record.
 	StuckPartitions int64 `json:"stuckPartitions"`
 
@@ -2433,7 +2760,7 @@ type GroupSummary struct {
 	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
 	Fetches int64 `json:"fetches"`
 
-	// Lag Retained records that are neither acknowledged nor parked.
+	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
 	Lag int64 `json:"lag"`
 
 	// LagMs The age of the oldest record that counts as lag, or 0.
@@ -2877,6 +3204,9 @@ type LeadershipReason string
 
 // LeasedRecord defines model for LeasedRecord.
 type LeasedRecord struct {
+	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
+	AppendedAt *time.Time `json:"appendedAt,omitempty"`
+
 	// Attempt Counts the attempts to process this record, starting at 1.
 	Attempt int64 `json:"attempt"`
 
@@ -2986,13 +3316,16 @@ type Operation struct {
 	// Id The operation’s id.
 	Id string `json:"id"`
 
+	// KeyCount The number of keys that are erased.
+	KeyCount *int64 `json:"keyCount,omitempty"`
+
 	// Kind The kind of change.
 	Kind OperationKind `json:"kind"`
 
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
 
-	// Problem Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost.
+	// Problem Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. For a finished `erase`: what it could not reach.
 	Problem *string `json:"problem,omitempty"`
 
 	// Replicas The target replicas, preferred leader first.
@@ -3005,7 +3338,7 @@ type Operation struct {
 	// StepsDone The number of completed steps.
 	StepsDone int64 `json:"stepsDone"`
 
-	// StepsTotal The total number of steps: partitions, or the phases of a move.
+	// StepsTotal The total number of steps: partitions, brokers, or the phases of a move.
 	StepsTotal int64 `json:"stepsTotal"`
 
 	// Store The store that replaces the lost store, or that ran a recovery.
@@ -3038,9 +3371,12 @@ type Page struct {
 	// LogStart The first retained offset. Omitted if the page has an ETag.
 	LogStart *int64 `json:"logStart,omitempty"`
 
-	// NextOffset Where the next page begins.
+	// NextOffset Where the next page begins. With `order=newest`, that page has the records below it.
 	NextOffset int64    `json:"nextOffset"`
 	Records    []Record `json:"records"`
+
+	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
+	Scanned *int64 `json:"scanned,omitempty"`
 
 	// UpToDate There was nothing more to read.
 	UpToDate bool `json:"upToDate"`
@@ -3253,6 +3589,9 @@ type Receipt struct {
 
 // Record A tombstone has none of value, text and base64.
 type Record struct {
+	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
+	AppendedAt *time.Time `json:"appendedAt,omitempty"`
+
 	// Base64 The value, if it is binary.
 	Base64 *string `json:"base64,omitempty"`
 
@@ -3316,6 +3655,9 @@ type RecordInput struct {
 
 	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
 	ContentType *string `json:"contentType,omitempty"`
+
+	// ExpectedKeyOffset Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
+	ExpectedKeyOffset *int64 `json:"expectedKeyOffset,omitempty"`
 
 	// Headers Names keep their case.
 	Headers *map[string]string `json:"headers,omitempty"`
@@ -3488,6 +3830,21 @@ type RunningRecord struct {
 	RunningMs int64 `json:"runningMs"`
 }
 
+// Selection Selects records. Without keys and prefixes, only the filter decides.
+type Selection struct {
+	// Filter Of those, only the records that meet all terms of this filter.
+	Filter *string `json:"filter,omitempty"`
+
+	// KeyPrefixes Also records whose key begins with one of these.
+	KeyPrefixes *[]string `json:"keyPrefixes,omitempty"`
+
+	// Keys Records with one of these keys.
+	Keys *[]string `json:"keys,omitempty"`
+
+	// KeysBase64 The same, for keys that are not UTF-8.
+	KeysBase64 *[]string `json:"keysBase64,omitempty"`
+}
+
 // Settled defines model for Settled.
 type Settled struct {
 	// LeaseMs The new lease, if it was extended.
@@ -3632,6 +3989,16 @@ type StuckRecord struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
+// TablePage defines model for TablePage.
+type TablePage struct {
+	// Cursor After the last page, follow the changes with `from=cursor:…`.
+	Cursor string `json:"cursor"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string  `json:"nextPageToken,omitempty"`
+	Records       []Record `json:"records"`
+}
+
 // Ticket defines model for Ticket.
 type Ticket struct {
 	// ExpiresAt The ticket must be used before this time.
@@ -3661,7 +4028,7 @@ type TokenSpec struct {
 	// ExpiresInMs The lifetime. Default: one hour.
 	ExpiresInMs *int64 `json:"expiresInMs,omitempty"`
 
-	// Grants A subset of the key’s grants. Default: all of them.
+	// Grants A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them.
 	Grants *[]string `json:"grants,omitempty"`
 
 	// Subject Names the token’s user in the audit log: up to 128 ASCII characters without spaces.
@@ -3694,17 +4061,26 @@ type TopicChange struct {
 
 // TopicConfig defines model for TopicConfig.
 type TopicConfig struct {
-	// Cleanup `none` turns retention off: only an explicit trim removes records.
+	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup TopicConfigCleanup `json:"cleanup"`
 
 	// Closed A closed topic takes no more records.
 	Closed bool `json:"closed"`
+
+	// CompactAfterMs Compaction keeps all records that are younger than this.
+	CompactAfterMs int64 `json:"compactAfterMs"`
+
+	// CompactWithinMs The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
+	CompactWithinMs *int64 `json:"compactWithinMs"`
 
 	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount int64 `json:"dedupWindowCount"`
 
 	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs int64 `json:"dedupWindowMs"`
+
+	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+	KeyIndex bool `json:"keyIndex"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs int64 `json:"maxLagMs"`
@@ -3729,9 +4105,12 @@ type TopicConfig struct {
 
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs"`
+
+	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
+	TombstoneMs int64 `json:"tombstoneMs"`
 }
 
-// TopicConfigCleanup `none` turns retention off: only an explicit trim removes records.
+// TopicConfigCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigCleanup string
 
 // TopicConfigOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
@@ -3742,17 +4121,26 @@ type TopicConfigPartitioner string
 
 // TopicConfigChange Omitted settings keep their values, or get their defaults in a new topic.
 type TopicConfigChange struct {
-	// Cleanup `none` turns retention off: only an explicit trim removes records.
+	// Cleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 	Cleanup *TopicConfigChangeCleanup `json:"cleanup,omitempty"`
 
 	// Closed A closed topic takes no more records.
 	Closed *bool `json:"closed,omitempty"`
+
+	// CompactAfterMs Compaction keeps all records that are younger than this.
+	CompactAfterMs *int64 `json:"compactAfterMs,omitempty"`
+
+	// CompactWithinMs The longest time that a record waits for compaction, after compactAfterMs. null: only when the partition has doubled.
+	CompactWithinMs *int64 `json:"compactWithinMs,omitempty"`
 
 	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount *int64 `json:"dedupWindowCount,omitempty"`
 
 	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs *int64 `json:"dedupWindowMs,omitempty"`
+
+	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+	KeyIndex *bool `json:"keyIndex,omitempty"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs *int64 `json:"maxLagMs,omitempty"`
@@ -3777,9 +4165,12 @@ type TopicConfigChange struct {
 
 	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs,omitempty"`
+
+	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
+	TombstoneMs *int64 `json:"tombstoneMs,omitempty"`
 }
 
-// TopicConfigChangeCleanup `none` turns retention off: only an explicit trim removes records.
+// TopicConfigChangeCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigChangeCleanup string
 
 // TopicConfigChangeOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
@@ -3804,6 +4195,9 @@ type TopicPage struct {
 	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
 	Cursor  string   `json:"cursor"`
 	Records []Record `json:"records"`
+
+	// Scanned With a selection: the number of records that the broker looked at. A page that is not `upToDate` may be empty, so continue at its cursor.
+	Scanned *int64 `json:"scanned,omitempty"`
 
 	// UpToDate There was nothing more to read in any partition.
 	UpToDate bool `json:"upToDate"`
@@ -3898,6 +4292,9 @@ type Trimmed struct {
 
 // UnfinishedRecord defines model for UnfinishedRecord.
 type UnfinishedRecord struct {
+	// AppendedAt Only with `order=newest`: the time of the append, if `timestamp` is another.
+	AppendedAt *time.Time `json:"appendedAt,omitempty"`
+
 	// Attempts How often the record was tried.
 	Attempts int64 `json:"attempts"`
 
@@ -4016,7 +4413,10 @@ type ExpectedOffsetHeader = int64
 // FailedQuery An earlier delivery whose remaining records failed. May be empty.
 type FailedQuery = string
 
-// FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+// FilterQuery Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+type FilterQuery = string
+
+// FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 type FromQuery = string
 
 // GroupPath The name of a consumer group.
@@ -4034,8 +4434,20 @@ type IfNoneMatchHeader = string
 // IssuerPath Your name for the issuer.
 type IssuerPath = string
 
-// KeyPath The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+// KeyPath The key, percent-encoded: `a/b` is `a%2Fb`.
 type KeyPath = string
+
+// KeyQuery Only records with this key. Repeat it for several keys.
+type KeyQuery = []string
+
+// KeyBase64Query Like `key`, for a key that is not UTF-8.
+type KeyBase64Query = []string
+
+// KeyEncodingQuery With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+type KeyEncodingQuery string
+
+// KeyPrefixQuery Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+type KeyPrefixQuery = []string
 
 // LimitQuery The maximum number of items.
 type LimitQuery = int64
@@ -4054,6 +4466,9 @@ type ModeQuery string
 
 // OperationPath The id of an operation.
 type OperationPath = string
+
+// OrderQuery `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
+type OrderQuery string
 
 // PageTokenQuery The `nextPageToken` of the previous page.
 type PageTokenQuery = string
@@ -4087,6 +4502,12 @@ type ReadAfterHeader = string
 
 // ReasonQuery Shown to operators. The broker keeps the first 200 bytes.
 type ReasonQuery = string
+
+// RecordHeadersBase64Header Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+type RecordHeadersBase64Header = string
+
+// RecordTimestampHeader The producer’s timestamp. Readers see it, but the broker does not use it.
+type RecordTimestampHeader = time.Time
 
 // RedirectQuery `true` returns 307 if one other broker leads all partitions of the request.
 type RedirectQuery string
@@ -4285,11 +4706,23 @@ type ProduceBatchParamsRedirect string
 
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Partition Read only this partition.
 	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
+
+	// Key Only records with this key. Repeat it for several keys.
+	Key *KeyQuery `form:"key,omitempty" json:"key,omitempty"`
+
+	// KeyBase64 Like `key`, for a key that is not UTF-8.
+	KeyBase64 *KeyBase64Query `form:"keyBase64,omitempty" json:"keyBase64,omitempty"`
+
+	// KeyPrefix Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+	KeyPrefix *KeyPrefixQuery `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
+
+	// Filter Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+	Filter *FilterQuery `form:"filter,omitempty" json:"filter,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *FollowEventsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -4529,6 +4962,153 @@ type IngestRecordsParamsRedirect string
 // IngestRecordsParamsReceipts defines parameters for IngestRecords.
 type IngestRecordsParamsReceipts string
 
+// ReadTableParams defines parameters for ReadTable.
+type ReadTableParams struct {
+	// Prefix List only keys with this prefix.
+	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page. Repeat `prefix` with it.
+	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Limit The maximum number of records.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
+	MaxBytes *MaxBytesQuery `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
+
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	Consistency *ReadTableParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
+}
+
+// ReadTableParamsConsistency defines parameters for ReadTable.
+type ReadTableParamsConsistency string
+
+// DeleteValueParams defines parameters for DeleteValue.
+type DeleteValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *DeleteValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
+	Acks *DeleteValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
+
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
+	Redirect *DeleteValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
+
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
+
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
+
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
+
+	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
+
+	// ExpectedOffset Append only if the first record gets this offset.
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
+
+	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
+	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch Write only if the key has no value.
+	IfNoneMatch *DeleteValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+}
+
+// DeleteValueParamsKeyEncoding defines parameters for DeleteValue.
+type DeleteValueParamsKeyEncoding string
+
+// DeleteValueParamsAcks defines parameters for DeleteValue.
+type DeleteValueParamsAcks string
+
+// DeleteValueParamsRedirect defines parameters for DeleteValue.
+type DeleteValueParamsRedirect string
+
+// DeleteValueParamsIfNoneMatch defines parameters for DeleteValue.
+type DeleteValueParamsIfNoneMatch string
+
+// GetValueParams defines parameters for GetValue.
+type GetValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *GetValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	Consistency *GetValueParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+	ReadAfter *ReadAfterHeader `json:"read-after,omitempty"`
+
+	// IfNoneMatch The ETag of a cached response.
+	IfNoneMatch *IfNoneMatchHeader `json:"if-none-match,omitempty"`
+}
+
+// GetValueParamsKeyEncoding defines parameters for GetValue.
+type GetValueParamsKeyEncoding string
+
+// GetValueParamsConsistency defines parameters for GetValue.
+type GetValueParamsConsistency string
+
+// PutValueParams defines parameters for PutValue.
+type PutValueParams struct {
+	// KeyEncoding With `base64url`, the key in the path is in that encoding. Use it for bytes, and for the keys `.` and `..`.
+	KeyEncoding *PutValueParamsKeyEncoding `form:"keyEncoding,omitempty" json:"keyEncoding,omitempty"`
+
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
+	Acks *PutValueParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
+
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
+	Redirect *PutValueParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
+	IdempotencyKey *IdempotencyKeyHeader `json:"idempotency-key,omitempty"`
+
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+	ProducerId *ProducerIdHeader `json:"producer-id,omitempty"`
+
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
+	ProducerEpoch *ProducerEpochHeader `json:"producer-epoch,omitempty"`
+
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
+	ProducerSeq *ProducerSeqHeader `json:"producer-seq,omitempty"`
+
+	// ProducerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+	ProducerGaps *ProducerGapsHeader `json:"producer-gaps,omitempty"`
+
+	// ExpectedOffset Append only if the first record gets this offset.
+	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
+
+	// IfMatch Write only if the key still has the value with this ETag. `*` stands for any value.
+	IfMatch *string `json:"if-match,omitempty"`
+
+	// IfNoneMatch Write only if the key has no value.
+	IfNoneMatch *PutValueParamsIfNoneMatch `json:"if-none-match,omitempty"`
+
+	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
+
+	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
+}
+
+// PutValueParamsKeyEncoding defines parameters for PutValue.
+type PutValueParamsKeyEncoding string
+
+// PutValueParamsAcks defines parameters for PutValue.
+type PutValueParamsAcks string
+
+// PutValueParamsRedirect defines parameters for PutValue.
+type PutValueParamsRedirect string
+
+// PutValueParamsIfNoneMatch defines parameters for PutValue.
+type PutValueParamsIfNoneMatch string
+
 // GetOffsetsParams defines parameters for GetOffsets.
 type GetOffsetsParams struct {
 	// At The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`.
@@ -4558,7 +5138,7 @@ type FollowPaxosParams struct {
 
 // ReadPageParams defines parameters for ReadPage.
 type ReadPageParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
@@ -4569,6 +5149,21 @@ type ReadPageParams struct {
 
 	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ReadPageParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// Key Only records with this key. Repeat it for several keys.
+	Key *KeyQuery `form:"key,omitempty" json:"key,omitempty"`
+
+	// KeyBase64 Like `key`, for a key that is not UTF-8.
+	KeyBase64 *KeyBase64Query `form:"keyBase64,omitempty" json:"keyBase64,omitempty"`
+
+	// KeyPrefix Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+	KeyPrefix *KeyPrefixQuery `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
+
+	// Filter Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+	Filter *FilterQuery `form:"filter,omitempty" json:"filter,omitempty"`
+
+	// Order `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
+	Order *ReadPageParamsOrder `form:"order,omitempty" json:"order,omitempty"`
 
 	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
@@ -4591,6 +5186,9 @@ type ReadPageParamsConsistency string
 
 // ReadPageParamsRedirect defines parameters for ReadPage.
 type ReadPageParamsRedirect string
+
+// ReadPageParamsOrder defines parameters for ReadPage.
+type ReadPageParamsOrder string
 
 // ReadRecordParams defines parameters for ReadRecord.
 type ReadRecordParams struct {
@@ -4615,7 +5213,7 @@ type ReadRecordParamsRedirect string
 
 // ReadTopicParams defines parameters for ReadTopic.
 type ReadTopicParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Cursor The cursor of the previous page. Use it instead of `from`.
@@ -4626,6 +5224,21 @@ type ReadTopicParams struct {
 
 	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ReadTopicParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// Key Only records with this key. Repeat it for several keys.
+	Key *KeyQuery `form:"key,omitempty" json:"key,omitempty"`
+
+	// KeyBase64 Like `key`, for a key that is not UTF-8.
+	KeyBase64 *KeyBase64Query `form:"keyBase64,omitempty" json:"keyBase64,omitempty"`
+
+	// KeyPrefix Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+	KeyPrefix *KeyPrefixQuery `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
+
+	// Filter Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+	Filter *FilterQuery `form:"filter,omitempty" json:"filter,omitempty"`
+
+	// Order `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
+	Order *ReadTopicParamsOrder `form:"order,omitempty" json:"order,omitempty"`
 
 	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
@@ -4645,6 +5258,9 @@ type ReadTopicParamsConsistency string
 
 // ReadTopicParamsRedirect defines parameters for ReadTopic.
 type ReadTopicParamsRedirect string
+
+// ReadTopicParamsOrder defines parameters for ReadTopic.
+type ReadTopicParamsOrder string
 
 // ProduceRecordParams defines parameters for ProduceRecord.
 type ProduceRecordParams struct {
@@ -4682,10 +5298,10 @@ type ProduceRecordParams struct {
 	ExpectedOffset *ExpectedOffsetHeader `json:"expected-offset,omitempty"`
 
 	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
-	RecordHeadersBase64 *string `json:"record-headers-base64,omitempty"`
+	RecordHeadersBase64 *RecordHeadersBase64Header `json:"record-headers-base64,omitempty"`
 
 	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
-	RecordTimestamp *time.Time `json:"record-timestamp,omitempty"`
+	RecordTimestamp *RecordTimestampHeader `json:"record-timestamp,omitempty"`
 }
 
 // ProduceRecordParamsAcks defines parameters for ProduceRecord.
@@ -4696,7 +5312,7 @@ type ProduceRecordParamsRedirect string
 
 // StreamTopicParams defines parameters for StreamTopic.
 type StreamTopicParams struct {
-	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *FromQuery `form:"from,omitempty" json:"from,omitempty"`
 
 	// Follow `false` stops at the current end of the topic, and makes `earliest` the default for `from`.
@@ -4704,6 +5320,18 @@ type StreamTopicParams struct {
 
 	// Partition Read only this partition.
 	Partition *PartitionQuery `form:"partition,omitempty" json:"partition,omitempty"`
+
+	// Key Only records with this key. Repeat it for several keys.
+	Key *KeyQuery `form:"key,omitempty" json:"key,omitempty"`
+
+	// KeyBase64 Like `key`, for a key that is not UTF-8.
+	KeyBase64 *KeyBase64Query `form:"keyBase64,omitempty" json:"keyBase64,omitempty"`
+
+	// KeyPrefix Only records whose key begins with this text. It may be repeated, and adds to the records of `key`.
+	KeyPrefix *KeyPrefixQuery `form:"keyPrefix,omitempty" json:"keyPrefix,omitempty"`
+
+	// Filter Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
+	Filter *FilterQuery `form:"filter,omitempty" json:"filter,omitempty"`
 
 	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *StreamTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -4753,6 +5381,9 @@ type CreateTopicJSONRequestBody = TopicSpec
 
 // ProduceBatchJSONRequestBody defines body for ProduceBatch for application/json ContentType.
 type ProduceBatchJSONRequestBody = Batch
+
+// EraseRecordsJSONRequestBody defines body for EraseRecords for application/json ContentType.
+type EraseRecordsJSONRequestBody = Erasure
 
 // AlterGroupApplicationMergePatchPlusJSONRequestBody defines body for AlterGroup for application/merge-patch+json ContentType.
 type AlterGroupApplicationMergePatchPlusJSONRequestBody = GroupChange
@@ -5306,14 +5937,14 @@ type ClientInterface interface {
 	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKey(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+	RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetKey Show a key, without its secret
 	//
 	// `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 	//
 	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKey(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+	GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterKeyWithBody Change the grants, limits, name or expiry of a key
 	//
@@ -5322,7 +5953,7 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBody(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
 	//
@@ -5331,7 +5962,7 @@ type ClientInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// Login Log a browser in, for the broker’s own pages
 	//
@@ -5356,7 +5987,7 @@ type ClientInterface interface {
 
 	// GetOperation Show the progress of an operation
 	//
-	// The cluster keeps the last 1,000 finished operations. Needs `observe`.
+	// Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 	GetOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5470,7 +6101,7 @@ type ClientInterface interface {
 
 	// ProduceBatchWithBody Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5479,16 +6110,34 @@ type ClientInterface interface {
 
 	// ProduceBatch Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// EraseRecordsWithBody Erase the records of some keys from all disks
+	//
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+	EraseRecordsWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EraseRecords Erase the records of some keys from all disks
+	//
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+	EraseRecords(ctx context.Context, topic TopicPath, body EraseRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5534,7 +6183,7 @@ type ClientInterface interface {
 
 	// CreateGroupWithBody Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5543,7 +6192,7 @@ type ClientInterface interface {
 
 	// CreateGroup Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5680,12 +6329,42 @@ type ClientInterface interface {
 
 	// IngestRecordsWithBody Append a stream of records, one per line
 	//
-	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBody(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReadTable List the latest record of each key
+	//
+	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
+	ReadTable(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DeleteValue Delete the value of a key
+	//
+	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
+	DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetValue Read the latest value of a key
+	//
+	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
+	GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutValueWithBody Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
+	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
@@ -5728,14 +6407,14 @@ type ClientInterface interface {
 
 	// ReadPage Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 	ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadRecord Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 	ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -5778,14 +6457,14 @@ type ClientInterface interface {
 
 	// ReadTopic Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 	ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -5794,7 +6473,7 @@ type ClientInterface interface {
 
 	// StreamTopic Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6362,7 +7041,7 @@ func (c *Client) CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, r
 // Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
 //
 // Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *Client) RevokeKey(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRevokeKeyRequest(c.Server, key, params)
 	if err != nil {
 		return nil, err
@@ -6379,7 +7058,7 @@ func (c *Client) RevokeKey(ctx context.Context, key KeyPath, params *RevokeKeyPa
 // `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`.
 //
 // Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *Client) GetKey(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetKeyRequest(c.Server, key)
 	if err != nil {
 		return nil, err
@@ -6398,7 +7077,7 @@ func (c *Client) GetKey(ctx context.Context, key KeyPath, reqEditors ...RequestE
 // Takes any type of body and a specified content type.
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithBody(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterKeyRequestWithBody(c.Server, key, params, contentType, body)
 	if err != nil {
 		return nil, err
@@ -6417,7 +7096,7 @@ func (c *Client) AlterKeyWithBody(ctx context.Context, key KeyPath, params *Alte
 // Takes a body of the `application/merge-patch+json` content type.
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, key, params, body)
 	if err != nil {
 		return nil, err
@@ -6482,7 +7161,7 @@ func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParam
 
 // GetOperation Show the progress of an operation
 //
-// The cluster keeps the last 1,000 finished operations. Needs `observe`.
+// Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
 //
 // Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 func (c *Client) GetOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6736,7 +7415,7 @@ func (c *Client) CreateTopic(ctx context.Context, topic TopicPath, body CreateTo
 
 // ProduceBatchWithBody Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6755,7 +7434,7 @@ func (c *Client) ProduceBatchWithBody(ctx context.Context, topic TopicPath, para
 
 // ProduceBatch Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6772,9 +7451,47 @@ func (c *Client) ProduceBatch(ctx context.Context, topic TopicPath, params *Prod
 	return c.Client.Do(req)
 }
 
+// EraseRecordsWithBody Erase the records of some keys from all disks
+//
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+func (c *Client) EraseRecordsWithBody(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEraseRecordsRequestWithBody(c.Server, topic, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EraseRecords Erase the records of some keys from all disks
+//
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+func (c *Client) EraseRecords(ctx context.Context, topic TopicPath, body EraseRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEraseRecordsRequest(c.Server, topic, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic TopicPath, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6880,7 +7597,7 @@ func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Con
 
 // CreateGroupWithBody Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6899,7 +7616,7 @@ func (c *Client) CreateGroupWithBody(ctx context.Context, topic TopicPath, group
 
 // CreateGroup Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7206,13 +7923,83 @@ func (c *Client) GetHistogram(ctx context.Context, topic TopicPath, params *GetH
 
 // IngestRecordsWithBody Append a stream of records, one per line
 //
-// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 func (c *Client) IngestRecordsWithBody(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewIngestRecordsRequestWithBody(c.Server, topic, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReadTable List the latest record of each key
+//
+// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
+func (c *Client) ReadTable(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReadTableRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeleteValue Delete the value of a key
+//
+// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
+func (c *Client) DeleteValue(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeleteValueRequest(c.Server, topic, key, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetValue Read the latest value of a key
+//
+// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
+func (c *Client) GetValue(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetValueRequest(c.Server, topic, key, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutValueWithBody Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
+func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutValueRequestWithBody(c.Server, topic, key, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7314,7 +8101,7 @@ func (c *Client) FollowPaxos(ctx context.Context, topic TopicPath, partition Par
 
 // ReadPage Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 func (c *Client) ReadPage(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7331,7 +8118,7 @@ func (c *Client) ReadPage(ctx context.Context, topic TopicPath, partition Partit
 
 // ReadRecord Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 func (c *Client) ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7424,7 +8211,7 @@ func (c *Client) TrimPartition(ctx context.Context, topic TopicPath, partition P
 
 // ReadTopic Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -7441,7 +8228,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTop
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7460,7 +8247,7 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, par
 
 // StreamTopic Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8567,7 +9354,7 @@ func NewCreateKeyRequestWithBody(server string, contentType string, body io.Read
 }
 
 // NewRevokeKeyRequest constructs an http.Request for the RevokeKey method
-func NewRevokeKeyRequest(server string, key KeyPath, params *RevokeKeyParams) (*http.Request, error) {
+func NewRevokeKeyRequest(server string, key string, params *RevokeKeyParams) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8616,7 +9403,7 @@ func NewRevokeKeyRequest(server string, key KeyPath, params *RevokeKeyParams) (*
 }
 
 // NewGetKeyRequest constructs an http.Request for the GetKey method
-func NewGetKeyRequest(server string, key KeyPath) (*http.Request, error) {
+func NewGetKeyRequest(server string, key string) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -8650,7 +9437,7 @@ func NewGetKeyRequest(server string, key KeyPath) (*http.Request, error) {
 }
 
 // NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterKey builder with application/merge-patch+json body
-func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
@@ -8661,7 +9448,7 @@ func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key 
 }
 
 // NewAlterKeyRequestWithBody constructs an http.Request for the AlterKey method, with any body, and a specified content type
-func NewAlterKeyRequestWithBody(server string, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
+func NewAlterKeyRequestWithBody(server string, key string, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	var pathParam0 string
@@ -9534,6 +10321,53 @@ func NewProduceBatchRequestWithBody(server string, topic TopicPath, params *Prod
 	return req, nil
 }
 
+// NewEraseRecordsRequest calls the generic EraseRecords builder with application/json body
+func NewEraseRecordsRequest(server string, topic TopicPath, body EraseRecordsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewEraseRecordsRequestWithBody(server, topic, "application/json", bodyReader)
+}
+
+// NewEraseRecordsRequestWithBody constructs an http.Request for the EraseRecords method, with any body, and a specified content type
+func NewEraseRecordsRequestWithBody(server string, topic TopicPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/erase", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewFollowEventsRequest constructs an http.Request for the FollowEvents method
 func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEventsParams) (*http.Request, error) {
 	var err error
@@ -9584,6 +10418,54 @@ func NewFollowEventsRequest(server string, topic TopicPath, params *FollowEvents
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyBase64 != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyBase64", *params.KeyBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyPrefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Filter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "filter", *params.Filter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -11235,6 +12117,628 @@ func NewIngestRecordsRequestWithBody(server string, topic TopicPath, params *Ing
 	return req, nil
 }
 
+// NewReadTableRequest constructs an http.Request for the ReadTable method
+func NewReadTableRequest(server string, topic TopicPath, params *ReadTableParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/keys", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Prefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "prefix", *params.Prefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MaxBytes != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "maxBytes", *params.MaxBytes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistency != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.ReadAfter != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("read-after", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewDeleteValueRequest constructs an http.Request for the DeleteValue method
+func NewDeleteValueRequest(server string, topic TopicPath, key KeyPath, params *DeleteValueParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Acks != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+		if params.ProducerId != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-id", headerParam1)
+		}
+
+		if params.ProducerEpoch != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-epoch", headerParam2)
+		}
+
+		if params.ProducerSeq != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-seq", headerParam3)
+		}
+
+		if params.ProducerGaps != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-gaps", headerParam4)
+		}
+
+		if params.ExpectedOffset != nil {
+			var headerParam5 string
+
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("expected-offset", headerParam5)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam6 string
+
+			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam6)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam7 string
+
+			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam7)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetValueRequest constructs an http.Request for the GetValue method
+func NewGetValueRequest(server string, topic TopicPath, key KeyPath, params *GetValueParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Consistency != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "consistency", *params.Consistency, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.ReadAfter != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "read-after", *params.ReadAfter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("read-after", headerParam0)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewPutValueRequestWithBody constructs an http.Request for the PutValue method, with any body, and a specified content type
+func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/keys/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.KeyEncoding != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyEncoding", *params.KeyEncoding, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Acks != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redirect != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+		if params.ProducerId != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "producer-id", *params.ProducerId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-id", headerParam1)
+		}
+
+		if params.ProducerEpoch != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "producer-epoch", *params.ProducerEpoch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-epoch", headerParam2)
+		}
+
+		if params.ProducerSeq != nil {
+			var headerParam3 string
+
+			headerParam3, err = runtime.StyleParamWithOptions("simple", false, "producer-seq", *params.ProducerSeq, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-seq", headerParam3)
+		}
+
+		if params.ProducerGaps != nil {
+			var headerParam4 string
+
+			headerParam4, err = runtime.StyleParamWithOptions("simple", false, "producer-gaps", *params.ProducerGaps, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "boolean", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("producer-gaps", headerParam4)
+		}
+
+		if params.ExpectedOffset != nil {
+			var headerParam5 string
+
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "expected-offset", *params.ExpectedOffset, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "integer", Format: "int64"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("expected-offset", headerParam5)
+		}
+
+		if params.IfMatch != nil {
+			var headerParam6 string
+
+			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam6)
+		}
+
+		if params.IfNoneMatch != nil {
+			var headerParam7 string
+
+			headerParam7, err = runtime.StyleParamWithOptions("simple", false, "if-none-match", *params.IfNoneMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-none-match", headerParam7)
+		}
+
+		if params.RecordHeadersBase64 != nil {
+			var headerParam8 string
+
+			headerParam8, err = runtime.StyleParamWithOptions("simple", false, "record-headers-base64", *params.RecordHeadersBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("record-headers-base64", headerParam8)
+		}
+
+		if params.RecordTimestamp != nil {
+			var headerParam9 string
+
+			headerParam9, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("record-timestamp", headerParam9)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewMoveLeaderRequest calls the generic MoveLeader builder with application/json body
 func NewMoveLeaderRequest(server string, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -11583,6 +13087,66 @@ func NewReadPageRequest(server string, topic TopicPath, partition PartitionPath,
 		if params.Redirect != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyBase64 != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyBase64", *params.KeyBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyPrefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Filter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "filter", *params.Filter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Order != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "order", *params.Order, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -11972,6 +13536,66 @@ func NewReadTopicRequest(server string, topic TopicPath, params *ReadTopicParams
 
 		}
 
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyBase64 != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyBase64", *params.KeyBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyPrefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Filter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "filter", *params.Filter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Order != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "order", *params.Order, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Limit != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -12302,6 +13926,54 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyBase64 != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyBase64", *params.KeyBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeyPrefix != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyPrefix", *params.KeyPrefix, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Filter != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "filter", *params.Filter, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -12748,7 +14420,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-	RevokeKeyWithResponse(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
+	RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
 
 	// GetKeyWithResponse Show a key, without its secret
 	//
@@ -12757,7 +14429,7 @@ type ClientWithResponsesInterface interface {
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-	GetKeyWithResponse(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
+	GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
 
 	// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
 	//
@@ -12766,7 +14438,7 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+	AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
 
 	// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
 	//
@@ -12775,7 +14447,7 @@ type ClientWithResponsesInterface interface {
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
 
 	// LoginWithResponse Log a browser in, for the broker’s own pages
 	//
@@ -12806,7 +14478,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetOperationWithResponse Show the progress of an operation
 	//
-	// The cluster keeps the last 1,000 finished operations. Needs `observe`.
+	// Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -12932,7 +14604,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithBodyWithResponse Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -12941,16 +14613,34 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithResponse Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatchWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
 
+	// EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
+	//
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+	EraseRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EraseRecordsResponse, error)
+
+	// EraseRecordsWithResponse Erase the records of some keys from all disks
+	//
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+	EraseRecordsWithResponse(ctx context.Context, topic TopicPath, body EraseRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*EraseRecordsResponse, error)
+
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13004,7 +14694,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateGroupWithBodyWithResponse Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13013,7 +14703,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateGroupWithResponse Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+	// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13166,12 +14856,48 @@ type ClientWithResponsesInterface interface {
 
 	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
-	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error)
+
+	// ReadTableWithResponse List the latest record of each key
+	//
+	// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
+	ReadTableWithResponse(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*ReadTableResponse, error)
+
+	// DeleteValueWithResponse Delete the value of a key
+	//
+	// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
+	DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error)
+
+	// GetValueWithResponse Read the latest value of a key
+	//
+	// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
+	GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error)
+
+	// PutValueWithBodyWithResponse Set the value of a key: the body is the value
+	//
+	// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
+	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
@@ -13220,7 +14946,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadPageWithResponse Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13229,7 +14955,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadRecordWithResponse Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13274,7 +15000,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadTopicWithResponse Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13283,7 +15009,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13292,7 +15018,7 @@ type ClientWithResponsesInterface interface {
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15587,6 +17313,61 @@ func (r ProduceBatchResponse) ContentType() string {
 	return ""
 }
 
+// EraseRecordsResponse202Headers the declared response headers of an HTTP 202 response for EraseRecords
+type EraseRecordsResponse202Headers struct {
+	Location string
+}
+
+type EraseRecordsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Operation
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *EraseRecordsResponse202Headers
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r EraseRecordsResponse) GetJSON202() *Operation {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EraseRecordsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EraseRecordsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EraseRecordsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EraseRecordsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EraseRecordsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // FollowEventsResponse307Headers the declared response headers of an HTTP 307 response for FollowEvents
 type FollowEventsResponse307Headers struct {
 	Location string
@@ -16552,6 +18333,260 @@ func (r IngestRecordsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r IngestRecordsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ReadTableResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *TablePage
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ReadTableResponse) GetJSON200() *TablePage {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReadTableResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReadTableResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReadTableResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReadTableResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReadTableResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// DeleteValueResponse200Headers the declared response headers of an HTTP 200 response for DeleteValue
+type DeleteValueResponse200Headers struct {
+	IdempotencyReplayed *string
+	RecordSlot          *string
+	SynodLeader         *string
+}
+
+// DeleteValueResponse307Headers the declared response headers of an HTTP 307 response for DeleteValue
+type DeleteValueResponse307Headers struct {
+	Location string
+}
+
+type DeleteValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Receipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *DeleteValueResponse200Headers
+	// Headers307 the parsed response headers for an HTTP 307 response
+	Headers307 *DeleteValueResponse307Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DeleteValueResponse) GetJSON200() *Receipt {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DeleteValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DeleteValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DeleteValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeleteValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DeleteValueResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetValueResponse200Headers the declared response headers of an HTTP 200 response for GetValue
+type GetValueResponse200Headers struct {
+	ETag                *string
+	RecordHeadersBase64 *string
+	RecordKey           *string
+	RecordKeyBase64     *string
+	RecordOffset        string
+	RecordPartition     string
+	RecordTimestamp     string
+}
+
+// GetValueResponse304Headers the declared response headers of an HTTP 304 response for GetValue
+type GetValueResponse304Headers struct {
+	ETag *string
+}
+
+type GetValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetValueResponse200Headers
+	// Headers304 the parsed response headers for an HTTP 304 response
+	Headers304 *GetValueResponse304Headers
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetValueResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutValueResponse200Headers the declared response headers of an HTTP 200 response for PutValue
+type PutValueResponse200Headers struct {
+	ETag                *string
+	IdempotencyReplayed *string
+	RecordSlot          *string
+	SynodLeader         *string
+}
+
+// PutValueResponse201Headers the declared response headers of an HTTP 201 response for PutValue
+type PutValueResponse201Headers struct {
+	ETag        *string
+	RecordSlot  *string
+	SynodLeader *string
+}
+
+// PutValueResponse307Headers the declared response headers of an HTTP 307 response for PutValue
+type PutValueResponse307Headers struct {
+	Location string
+}
+
+type PutValueResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Receipt
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Receipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutValueResponse200Headers
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *PutValueResponse201Headers
+	// Headers307 the parsed response headers for an HTTP 307 response
+	Headers307 *PutValueResponse307Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutValueResponse) GetJSON200() *Receipt {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r PutValueResponse) GetJSON201() *Receipt {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutValueResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutValueResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutValueResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutValueResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutValueResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17775,7 +19810,7 @@ func (c *ClientWithResponses) CreateKeyWithResponse(ctx context.Context, body Cr
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
-func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key KeyPath, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
+func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
 	rsp, err := c.RevokeKey(ctx, key, params, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -17790,7 +19825,7 @@ func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key Key
 // Returns a wrapper object for the known response body format(s).
 //
 // Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
-func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key KeyPath, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
+func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
 	rsp, err := c.GetKey(ctx, key, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -17805,7 +19840,7 @@ func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key KeyPat
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
 	rsp, err := c.AlterKeyWithBody(ctx, key, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -17820,7 +19855,7 @@ func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, 
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
-func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key KeyPath, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
 	rsp, err := c.AlterKeyWithApplicationMergePatchPlusJSONBody(ctx, key, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
@@ -17875,7 +19910,7 @@ func (c *ClientWithResponses) ListOperationsWithResponse(ctx context.Context, pa
 
 // GetOperationWithResponse Show the progress of an operation
 //
-// The cluster keeps the last 1,000 finished operations. Needs `observe`.
+// Needs the grant `observe`, or for an erasure `manage` on its topic. The cluster keeps the last 1,000 finished operations.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18085,7 +20120,7 @@ func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic
 
 // ProduceBatchWithBodyWithResponse Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18100,7 +20135,7 @@ func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Conte
 
 // ProduceBatchWithResponse Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18113,9 +20148,39 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 	return ParseProduceBatchResponse(rsp)
 }
 
+// EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
+//
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+func (c *ClientWithResponses) EraseRecordsWithBodyWithResponse(ctx context.Context, topic TopicPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EraseRecordsResponse, error) {
+	rsp, err := c.EraseRecordsWithBody(ctx, topic, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEraseRecordsResponse(rsp)
+}
+
+// EraseRecordsWithResponse Erase the records of some keys from all disks
+//
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/erase (the `EraseRecords` operationId).
+func (c *ClientWithResponses) EraseRecordsWithResponse(ctx context.Context, topic TopicPath, body EraseRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*EraseRecordsResponse, error) {
+	rsp, err := c.EraseRecords(ctx, topic, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEraseRecordsResponse(rsp)
+}
+
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18205,7 +20270,7 @@ func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWit
 
 // CreateGroupWithBodyWithResponse Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18220,7 +20285,7 @@ func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Contex
 
 // CreateGroupWithResponse Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+// The default mode is `ordered`. A `selection` is fixed from then on: all other records count as done. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18475,7 +20540,7 @@ func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topi
 
 // IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 //
-// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18486,6 +20551,66 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 		return nil, err
 	}
 	return ParseIngestRecordsResponse(rsp)
+}
+
+// ReadTableWithResponse List the latest record of each key
+//
+// All pages show the topic as it was at the first page, in the order of partitions and offsets. Deleted keys are left out. A page may be short or empty: only a missing `nextPageToken` marks the end. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/keys (the `ReadTable` operationId).
+func (c *ClientWithResponses) ReadTableWithResponse(ctx context.Context, topic TopicPath, params *ReadTableParams, reqEditors ...RequestEditorFn) (*ReadTableResponse, error) {
+	rsp, err := c.ReadTable(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReadTableResponse(rsp)
+}
+
+// DeleteValueWithResponse Delete the value of a key
+//
+// Appends a tombstone. The key’s earlier records stay until they are compacted, trimmed or erased. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/topics/{topic}/keys/{key} (the `DeleteValue` operationId).
+func (c *ClientWithResponses) DeleteValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *DeleteValueParams, reqEditors ...RequestEditorFn) (*DeleteValueResponse, error) {
+	rsp, err := c.DeleteValue(ctx, topic, key, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeleteValueResponse(rsp)
+}
+
+// GetValueWithResponse Read the latest value of a key
+//
+// Responds as the read of one record does. After a tombstone, the key has no value. The topic needs `keyIndex`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/keys/{key} (the `GetValue` operationId).
+func (c *ClientWithResponses) GetValueWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *GetValueParams, reqEditors ...RequestEditorFn) (*GetValueResponse, error) {
+	rsp, err := c.GetValue(ctx, topic, key, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetValueResponse(rsp)
+}
+
+// PutValueWithBodyWithResponse Set the value of a key: the body is the value
+//
+// Appends a record, as a produce does. The topic needs `keyIndex`. If a condition does not hold, the response is 412, with the current ETag if the key has a value. A retry with the same Idempotency-Key gets the first receipt. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
+func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error) {
+	rsp, err := c.PutValueWithBody(ctx, topic, key, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutValueResponse(rsp)
 }
 
 // MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
@@ -18565,7 +20690,7 @@ func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic
 
 // ReadPageWithResponse Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18580,7 +20705,7 @@ func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic To
 
 // ReadRecordWithResponse Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18655,7 +20780,7 @@ func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, top
 
 // ReadTopicWithResponse Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18670,7 +20795,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic T
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -18685,7 +20810,7 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 
 // StreamTopicWithResponse Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -20499,6 +22624,52 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 	return response, nil
 }
 
+// ParseEraseRecordsResponse parses an HTTP response from a EraseRecordsWithResponse call
+func ParseEraseRecordsResponse(rsp *http.Response) (*EraseRecordsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EraseRecordsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Operation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 202:
+		var headers EraseRecordsResponse202Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		response.Headers202 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseFollowEventsResponse parses an HTTP response from a FollowEventsWithResponse call
 func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -21343,6 +23514,317 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 	switch {
 	case rsp.StatusCode == 307:
 		var headers IngestRecordsResponse307Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseReadTableResponse parses an HTTP response from a ReadTableWithResponse call
+func ParseReadTableResponse(rsp *http.Response) (*ReadTableResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReadTableResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest TablePage
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseDeleteValueResponse parses an HTTP response from a DeleteValueWithResponse call
+func ParseDeleteValueResponse(rsp *http.Response) (*DeleteValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeleteValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case rsp.StatusCode == 307:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers DeleteValueResponse200Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 307:
+		var headers DeleteValueResponse307Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetValueResponse parses an HTTP response from a GetValueWithResponse call
+func ParseGetValueResponse(rsp *http.Response) (*GetValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 304:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetValueResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Record-Headers-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Headers-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordHeadersBase64 = &value
+		}
+		if values := rsp.Header.Values("Record-Key"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordKey = &value
+		}
+		if values := rsp.Header.Values("Record-Key-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordKeyBase64 = &value
+		}
+		if values := rsp.Header.Values("Record-Offset"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Offset", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOffset = value
+		}
+		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Partition", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordPartition = value
+		}
+		if values := rsp.Header.Values("Record-Timestamp"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Timestamp", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordTimestamp = value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 304:
+		var headers GetValueResponse304Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		response.Headers304 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutValueResponse parses an HTTP response from a PutValueWithResponse call
+func ParsePutValueResponse(rsp *http.Response) (*PutValueResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutValueResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Receipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case rsp.StatusCode == 307:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutValueResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 201:
+		var headers PutValueResponse201Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
+		if values := rsp.Header.Values("Synod-Leader"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Leader", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodLeader = &value
+		}
+		response.Headers201 = &headers
+	case rsp.StatusCode == 307:
+		var headers PutValueResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {

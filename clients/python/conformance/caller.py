@@ -5,7 +5,7 @@ import os
 import sys
 import traceback
 
-from synod_client import GroupRecord, NewRecord, SynodClient, SynodProblem
+from synod_client import GroupRecord, NewRecord, Selection, SynodClient, SynodProblem
 
 
 def say(line: str) -> None:
@@ -25,6 +25,7 @@ async def handle(record: GroupRecord) -> None:
 
 
 async def main(url: str, topic: str, action: str) -> None:
+    key = os.getenv("RECORD_KEY")
     ask = token if "TOKENS" in os.environ else None
     ca_file, cert_file, key_file = map(os.getenv, ("CA_FILE", "CERT_FILE", "KEY_FILE"))
     client = SynodClient(
@@ -35,7 +36,7 @@ async def main(url: str, topic: str, action: str) -> None:
         if action == "work":
             await client.work(topic, handle, group="g")
         elif action == "subscribe":
-            async with client.subscribe(topic) as records:
+            async with client.subscribe(topic, selection=Selection(key=key)) as records:
                 async for record in records:
                     say(f"record {record.offset}")
         elif action == "token":
@@ -43,7 +44,7 @@ async def main(url: str, topic: str, action: str) -> None:
             say(f"created {created.token} {created.expires_at.isoformat()}")
         else:
             for _ in range(int(os.getenv("COUNT", "1"))):
-                await client.produce(topic, [NewRecord.text("a")], tries_max=3)
+                await client.produce(topic, [NewRecord.text("a", key=key)], tries_max=3)
 
 
 try:

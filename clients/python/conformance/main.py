@@ -8,6 +8,7 @@ from breaks import resume
 from connections import broken_stream, large_frame, wrong_port
 from errors import conflict, not_found, too_large, unavailable
 from hard_json import hard_json
+from keys import keys, table
 from pipeline import batches, ingest, odd_text, page_wait
 from record_cases import RecordCases
 from talk import ask, report
@@ -26,6 +27,8 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("subscribe", cases.subscribe)
         await report("hard-json", lambda: hard_json(client))
         await report("binary-keys", lambda: binary_keys(client))
+        await report("keys", lambda: keys(client))
+        await report("table", lambda: table(urls))
         await report("resume", lambda: resume(client))
         await ask("start-all")
         await report("not-found", lambda: not_found(client))

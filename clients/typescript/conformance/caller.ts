@@ -6,6 +6,7 @@ import { createSynodClient, SynodProblem } from '../src/client.ts'
 
 const [url = '', topic = '', action] = process.argv.slice(3)
 const { KEY: key, CA_FILE: caFile, CERT_FILE: certFile, KEY_FILE: keyFile, TOKENS, COUNT = '1' } = process.env
+const keyed = process.env['RECORD_KEY'] === undefined ? {} : { key: process.env['RECORD_KEY'] }
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
 
@@ -30,7 +31,7 @@ try {
   process.stderr.write(`${inspect(client, { depth: null })}\n`)
   if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
   else if (action === 'subscribe')
-    for await (const { offset } of client.subscribe(topic)) say(`record ${offset}`)
+    for await (const { offset } of client.subscribe(topic, keyed)) say(`record ${offset}`)
   else if (action === 'token') {
     const created = await client.createToken({
       grants: [`read:${topic}`],
@@ -40,7 +41,7 @@ try {
     say(`created ${created.token} ${created.expiresAt}`)
   } else
     for (let left = Number(COUNT); left > 0; left--)
-      await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
+      await client.produce(topic, [{ text: 'a', ...keyed }], { triesMax: 3 })
   say('end')
 } catch (error) {
   process.stderr.write(`${inspect(error, { depth: null })}\n`)

@@ -4,6 +4,7 @@ import { breakCases } from './breaks.ts'
 import { connectionCases } from './connections.ts'
 import { errorCases } from './errors.ts'
 import { hardJson } from './hard-json.ts'
+import { keys, table } from './keys.ts'
 import { pipelineCases } from './pipeline.ts'
 import { recordCases } from './records.ts'
 import { ask, hangUp, report } from './talk.ts'
@@ -13,6 +14,8 @@ const shared = { urls }
 for (const [name, run] of recordCases(shared)) await report(name, run)
 await report('hard-json', () => hardJson(urls))
 await report('binary-keys', () => binaryKeys(urls))
+await report('keys', () => keys(urls))
+await report('table', () => table(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)

@@ -26,6 +26,7 @@ const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void
   'access-key': key,
   'access-wrong': wrongKey,
   'access-grant': missingGrant,
+  'access-record-key': recordKeyGrant,
   'access-ca': unknownCa,
   'access-revoked': revoked,
   'access-token': createToken,
@@ -133,6 +134,16 @@ async function missingGrant(scene: AccessScene): Promise<void> {
     await caller.ends('forbidden')
     await caller.logs(new RegExp(needs[action]))
   })
+}
+
+async function recordKeyGrant(scene: AccessScene): Promise<void> {
+  const owner = await scene.createKey([`produce:${scene.topic}/ada`, `read:${scene.topic}/ada`])
+  const token = () => scene.token(owner, HOUR_MS)
+  await scene.start('produce', { token, recordKey: 'ada', count: 2 }).ends()
+  await Promise.all([
+    scene.start('subscribe', { token, recordKey: 'ada' }).receives(2),
+    scene.start('subscribe', { token, recordKey: 'bob' }).ends('forbidden'),
+  ])
 }
 
 async function unknownCa(scene: AccessScene): Promise<void> {

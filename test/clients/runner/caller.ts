@@ -16,6 +16,8 @@ export interface CallerOptions {
   readonly token?: (call: number) => string | Promise<string>
   /** How many records `produce` stores. */
   readonly count?: number
+  /** The key that `produce` writes and `subscribe` selects. */
+  readonly recordKey?: string
 }
 
 /** A client process of any language. See "The caller" in clients/CONFORMANCE.md. */
@@ -31,13 +33,14 @@ export class Caller {
   #isClosed = false
 
   constructor(program: string, topic: string, action: Action, options: CallerOptions) {
-    const { url, caFile, certFile, keyFile, key, token, count } = options
+    const { url, caFile, certFile, keyFile, key, token, count, recordKey } = options
     const variables = {
       KEY: key,
       CA_FILE: caFile,
       CERT_FILE: certFile,
       KEY_FILE: keyFile,
       TOKENS: token === undefined ? undefined : '1',
+      RECORD_KEY: recordKey,
       COUNT: count?.toString(),
     }
     this.#child = spawn('sh', [program, 'caller', url, topic, action], {

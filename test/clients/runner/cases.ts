@@ -8,6 +8,8 @@ export const CASES = [
   'subscribe',
   'hard-json',
   'binary-keys',
+  'keys',
+  'table',
   'resume',
   'not-found',
   'conflict',

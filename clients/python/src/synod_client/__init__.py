@@ -7,10 +7,14 @@ from .groups.link import GroupMode
 from .groups.loop import GroupSubscription
 from .groups.record import GroupRecord
 from .ingest import IngestResult
+from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
+from .selection import Selection
 from .session import Credit
 from .subscription import BatchSubscription, Subscription
+from .table import Table
+from .values import LatestValue, ValueReceipt, Values
 
 __all__ = [
     "Batch",
@@ -20,15 +24,21 @@ __all__ = [
     "GroupRecord",
     "GroupSubscription",
     "IngestResult",
+    "LatestValue",
     "NewRecord",
     "NoResponse",
     "Page",
+    "PatternSubscription",
     "PermanentFailure",
     "Receipt",
     "Record",
+    "Selection",
     "Subscription",
     "SynodClient",
     "SynodError",
     "SynodProblem",
+    "Table",
     "Token",
+    "ValueReceipt",
+    "Values",
 ]

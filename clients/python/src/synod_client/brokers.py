@@ -14,6 +14,7 @@ from .access import Access, headers_of
 from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
 
+CALL_TIMEOUT = 30.0
 _BACKOFF_FIRST = 0.1
 _BACKOFF_MAX = 5.0
 _WAIT_MAX = 60.0
@@ -22,7 +23,7 @@ _CALLS_MAX = 100
 """Limits concurrent calls. A stream counts only until its response starts."""
 _WAIT = re.compile(r"[?&]wait=(\d{1,9})(ms|s)?(?:&|$)")
 
-Query = Mapping[str, str | int | None]
+Query = Mapping[str, str | int | Sequence[str] | None]
 
 
 class Brokers:

@@ -2,36 +2,34 @@
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime
-from functools import partial
 from types import TracebackType
 from typing import Any, Literal, Self
 
 import httpx
 
 from .access import Access, File, Token, TokenFunction
-from .brokers import Brokers, Query, topic_path, wait_of
+from .brokers import CALL_TIMEOUT, Brokers, Query, topic_path, wait_of
 from .feed import Feed, Start
-from .groups.consumer import Consumer
-from .groups.link import GroupMode, Membership
-from .groups.loop import GroupSubscription
-from .groups.mode import Intake
+from .groups.calls import GroupCalls
 from .groups.record import GroupRecord
-from .groups.worker import Worker
 from .ingest import Ingest, IngestResult, Source
+from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError
 from .produce import Payload, Produce
 from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
+from .selection import Key, Selection, selection_query
 from .session import Credit
 from .stream import lines_of, record_of
 from .subscription import BatchSubscription, Subscription
+from .table import OnChange, Table
+from .values import Values, erase_keys
 
-CALL_TIMEOUT = 30.0
 _TRY_TIMEOUT = 10.0
 
 
-class SynodClient:
+class SynodClient(GroupCalls):
     """
     A client for the brokers at these URLs. `async with` closes its connections at the end.
 
@@ -62,8 +60,7 @@ class SynodClient:
         access = Access(key, token, ca_file, cert_file, key_file)
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
-        self._brokers = Brokers(urls, self._http, try_timeout, access)
-        self._consumers: set[Consumer] = set()
+        super().__init__(Brokers(urls, self._http, try_timeout, access))
 
     async def __aenter__(self) -> Self:
         return self
@@ -123,6 +120,8 @@ class SynodClient:
         `from_record`: stores the output of that record once, even if it is processed twice. Make one call per record
         and topic, before the record is done; any other raises RuntimeError.
         `expected_offset`: stored only if that offset is next in their one partition, else `offset-mismatch`.
+        With a record's `expected_key_offset`, the call is stored only if the latest record of that key has this offset, or with -1
+        if the key has no value, else `key-changed`. All records must then go to one partition.
         """
         payload = Payload.batch(records)
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
@@ -184,6 +183,8 @@ class SynodClient:
         *,
         start: str | None = None,
         cursor: str | None = None,
+        selection: Selection | None = None,
+        order: Literal["oldest", "newest"] | None = None,
         limit: int | None = None,
         wait: float = 0,
         read_after: Sequence[Receipt] = (),
@@ -193,10 +194,12 @@ class SynodClient:
         Reads one page from all partitions, from `start` (default: earliest) or `cursor`: 100 records, or `limit` up
         to 1,000. `read_after`: receipts of writes that the read must see, at any broker. `wait`: if there is
         no record yet, seconds to wait for one, at most 60. `timeout` defaults to 30 seconds plus `wait`.
+        `order`: 'newest' reads backwards, by default from the end. Repeat it, and `selection`, with each cursor.
         """
         timeout = CALL_TIMEOUT + wait if timeout is None else timeout
         wait_text = f"{round(wait * 1000)}ms" if wait else None
-        query: Query = {"from": start, "cursor": cursor, "limit": limit, "wait": wait_text}
+        where = {"from": start, "cursor": cursor, "order": order, **selection_query(selection)}
+        query: Query = {**where, "limit": limit, "wait": wait_text}
         path, headers = f"{topic_path(topic)}/records", _read_headers(read_after)
         answer = await self._brokers.request("GET", path, query=query, headers=headers, timeout=timeout)
         try:
@@ -210,6 +213,7 @@ class SynodClient:
         *,
         start: str = "earliest",
         partition: int | None = None,
+        selection: Selection | None = None,
         follow: bool = False,
         read_after: Sequence[Receipt] = (),
         timeout: float = CALL_TIMEOUT,
@@ -218,10 +222,11 @@ class SynodClient:
         Streams the existing records, and with `follow` also new ones, over one HTTP connection with
         backpressure. Unlike `subscribe`, it does not reconnect (NoResponse). `timeout` applies until it starts.
         """
+        where = {"from": start, "partition": partition, **selection_query(selection)}
         response = await self._brokers.request(
             "GET",
             f"{topic_path(topic)}/stream",
-            query={"from": start, "partition": partition, "follow": "true" if follow else "false"},
+            query={**where, "follow": "true" if follow else "false"},
             headers=_read_headers(read_after),
             timeout=timeout,
             is_stream=True,
@@ -243,6 +248,7 @@ class SynodClient:
         start: Start = "earliest",
         cursor: str | None = None,
         partitions: list[int] | None = None,
+        selection: Selection | None = None,
         credit: Credit | None = None,
     ) -> Subscription:
         """
@@ -250,7 +256,8 @@ class SynodClient:
         'time:2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
         to resume after; takes precedence over `start`.
         """
-        return Subscription(Feed(self._brokers, topic, start, cursor, partitions, credit or Credit()))
+        feed = Feed(self._brokers, topic, credit or Credit(), start, cursor, partitions, selection)
+        return Subscription(feed)
 
     def subscribe_batches(
         self,
@@ -259,6 +266,7 @@ class SynodClient:
         start: Start = "earliest",
         cursor: str | None = None,
         partitions: list[int] | None = None,
+        selection: Selection | None = None,
         limit: int = 500,
         wait: float = 0.2,
     ) -> BatchSubscription:
@@ -266,101 +274,39 @@ class SynodClient:
         Like `subscribe`, but yields batches, each with the cursor to store together with its result. A batch ends at `limit`
         records, at 2 MiB of keys and values, or `wait` seconds after its first record.
         """
-        if limit < 1:
-            raise ValueError("The limit of a batch must be positive.")
-        return BatchSubscription(Feed(self._brokers, topic, start, cursor, partitions, Credit(limit)), wait)
+        feed = Feed(self._brokers, topic, Credit(limit), start, cursor, partitions, selection)
+        return BatchSubscription(feed, wait)
 
-    def consume(
+    def subscribe_pattern(
         self,
-        topic: str,
+        pattern: str,
         *,
-        group: str,
-        mode: GroupMode | None = None,
-        start: str | None = None,
-        member: str | None = None,
-        ack: Literal["auto", "manual"] = "auto",
-        stop: asyncio.Event | None = None,
-        stop_timeout: float | None = None,
-    ) -> GroupSubscription[GroupRecord]:
+        start: str = "earliest",
+        cursor: str | None = None,
+        selection: Selection | None = None,
+        limit: int = 500,
+        wait: float = 0.2,
+    ) -> PatternSubscription:
         """
-        Shares the records with the other consumers of `group`: see GroupSubscription. The group is created on first
-        use, at `start` (default: earliest). `mode` defaults to that of the group, or 'ordered' for a new one.
-        `member`: in ordered mode, a process that restarts under this name after a crash keeps its partitions. In a queue,
-        it is only a label.
-        `stop`: once it is set, the records in progress are finished and acknowledged, and the loop ends.
-        `stop_timeout`: how many seconds they may take (default: no limit). Then they are aborted and released.
+        Like `subscribe_batches`, for all topics that match a pattern such as 'orders-*', as they come and go. `start` applies to
+        those that exist now, and later ones are read from their beginning. Each topic takes a connection.
         """
-        if ack not in ("auto", "manual"):
-            raise ValueError(f"`ack` must be 'auto' or 'manual', not {ack!r}.")
-        intake = Intake(is_manual=ack == "manual", stop_timeout=stop_timeout)
-        join = partial(self._join, Membership(topic, group, mode, start, member), intake, stop)
-        return GroupSubscription(join, lambda job: job.records[0])
+        return PatternSubscription(self._brokers, pattern, start, cursor, selection, limit, wait)
 
-    def consume_batches(
-        self,
-        topic: str,
-        *,
-        group: str,
-        mode: GroupMode | None = None,
-        start: str | None = None,
-        member: str | None = None,
-        limit: int = 100,
-        wait: float = 0.1,
-        stop: asyncio.Event | None = None,
-        stop_timeout: float | None = None,
-    ) -> GroupSubscription[list[GroupRecord]]:
-        """
-        Like `consume`, but yields up to `limit` records (at most 1,000), or those that arrived within `wait` seconds (at
-        most 60). In ordered mode, they are consecutive records of one partition.
-        """
-        intake = Intake(limit=limit, wait=wait, stop_timeout=stop_timeout)
-        join = partial(self._join, Membership(topic, group, mode, start, member), intake, stop)
-        return GroupSubscription(join, lambda job: job.records)
+    def values(self, topic: str, *, timeout: float = CALL_TIMEOUT) -> Values:
+        """Gets, puts, deletes and lists the latest values of a topic's keys. `timeout`: seconds for each request."""
+        return Values(self._brokers, topic, timeout)
 
-    async def work(
-        self,
-        topic: str,
-        handler: Callable[[GroupRecord], Awaitable[object]],
-        *,
-        group: str,
-        mode: GroupMode | None = None,
-        start: str | None = None,
-        member: str | None = None,
-        concurrency: int = 1,
-        stop: asyncio.Event | None = None,
-        stop_timeout: float | None = None,
-    ) -> None:
-        """
-        Like `consume`, but runs `concurrency` handlers at once (up to 1,000; in ordered mode, one per partition). A
-        record is done when its handler returns, and has failed when it raises. A handler is cancelled when its lease is
-        lost, at the group's time limit, after `stop_timeout`, and when this call is cancelled.
-        """
-        intake = Intake(concurrency, stop_timeout=stop_timeout)
-        consumer = self._join(Membership(topic, group, mode, start, member), intake, stop)
-        await Worker(consumer, lambda job: handler(job.records[0])).run()
+    def table(self, topic: str, *, key_prefix: str | None = None, on_change: OnChange | None = None) -> Table:
+        """See Table. After each change since it was loaded, `on_change` gets the key and its record, or None if it is gone."""
+        return Table(self._brokers, topic, self.values(topic), key_prefix, on_change)
 
-    async def work_batch(
-        self,
-        topic: str,
-        handler: Callable[[list[GroupRecord]], Awaitable[object]],
-        *,
-        group: str,
-        mode: GroupMode | None = None,
-        start: str | None = None,
-        member: str | None = None,
-        limit: int = 100,
-        wait: float = 0.1,
-        concurrency: int = 1,
-        stop: asyncio.Event | None = None,
-        stop_timeout: float | None = None,
-    ) -> None:
+    async def erase(self, topic: str, keys: Sequence[Key], *, timeout: float = CALL_TIMEOUT) -> None:
         """
-        Like `work`, with the batches of `consume_batches`. The handler's return or error counts for all records, except
-        those on which it has called `done`, `fail` or `release`.
+        Erases all records of these keys from all disks, and returns when that is done. It waits for brokers that are down;
+        `timeout` applies to each request. The erasure goes on if the call is cancelled.
         """
-        intake = Intake(concurrency, limit, wait, stop_timeout=stop_timeout)
-        consumer = self._join(Membership(topic, group, mode, start, member), intake, stop)
-        await Worker(consumer, lambda job: handler(job.records)).run()
+        await erase_keys(self._brokers, topic, keys, timeout)
 
     async def create_token(
         self,
@@ -392,9 +338,6 @@ class SynodClient:
         """Sends any other read-only request. The default `timeout` is 30 s plus the `wait` in the path."""
         timeout = CALL_TIMEOUT + wait_of(path) if timeout is None else timeout
         return (await self._brokers.request("GET", path, timeout=timeout)).json()
-
-    def _join(self, membership: Membership, intake: Intake, stop: asyncio.Event | None) -> Consumer:
-        return Consumer(self._brokers, membership, intake, stop, self._consumers)
 
 
 def _read_headers(read_after: Sequence[Receipt]) -> dict[str, str]:

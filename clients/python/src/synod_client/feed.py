@@ -1,14 +1,16 @@
 """The frames of one subscription, across as many sessions and brokers as it takes."""
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
+from dataclasses import asdict
 from typing import Any
 
 from .brokers import Brokers, reconnect_delay
 from .frames import RecordsFrame
 from .problem import SynodError, is_passing
-from .records import Record
+from .records import Record, without_none
+from .selection import Selection, selection_members
 from .session import Credit, Session
 
 Start = str | Mapping[int, int]
@@ -19,25 +21,32 @@ class Feed:
         self,
         brokers: Brokers,
         topic: str,
-        start: Start,
-        cursor: str | None,
-        partitions: list[int] | None,
         credit: Credit,
+        start: Start = "earliest",
+        cursor: str | None = None,
+        partitions: list[int] | None = None,
+        selection: Selection | None = None,
+        on_begin: Callable[[Mapping[str, Any]], None] | None = None,
     ) -> None:
+        """`on_begin` gets the frame with which a broker confirms a session."""
+        if credit.records < 1:
+            raise ValueError("The limit of a batch and the credit must be positive.")
         self._brokers = brokers
         self._broker_index = 0
         """Independent of the broker that the client's calls use."""
-        self._topic = topic
+        self.topic = topic
         self._start = start if cursor is None else f"cursor:{cursor}"
         self._partitions = partitions
+        self._selection = selection_members(selection)
+        self._on_begin = on_begin
         self.credit = credit
         self.positions: dict[int, int] = {} if isinstance(self._start, str) else dict(self._start)
         """The next offset of each partition."""
-        self._cursor: str | None = None
+        self.cursor: str | None = None
         """The position after the last frame returned; the next session starts here."""
         self.session: Session | None = None
         self._is_subscribed = False
-        self._failures = 0
+        self.failures = 0
         self.is_closed = False
         self._waiting: asyncio.Timeout | None = None
         """Lets `close` interrupt `next`."""
@@ -84,49 +93,51 @@ class Feed:
 
     async def _next_of(self, session: Session) -> RecordsFrame:
         frame = await session.next()
-        self._cursor = frame.cursor
-        self._failures = 0
+        self.cursor = frame.cursor
+        self.failures = 0
         return frame
 
     async def _next_of_any_session(self) -> RecordsFrame:
         while True:
             url = self._brokers.urls[self._broker_index]
-            if self.session is None:
-                self.session = self._open(url)
             try:
+                if self.session is None:
+                    start = await self.start_frame()
+                    self._is_subscribed = False
+                    self.session = Session(url, self._brokers.access, start, self.credit, self._begin)
                 return await self._next_of(self.session)
             except SynodError as error:
                 # Before any await, so that a cancelled caller does not return to the same broker.
                 self._broker_index = (self._broker_index + 1) % len(self._brokers.urls)
-                self._failures += 1
+                self.failures += 1
                 await self._drop_session()
                 if not is_passing(error):
                     raise
                 if not self._is_subscribed and not self.is_closed:
                     self._brokers.reachability.failed(url, error)
-                delay = reconnect_delay(self._failures, error)
+                delay = reconnect_delay(self.failures, error)
             await asyncio.sleep(delay)
 
-    def _open(self, url: str) -> Session:
-        where: dict[str, Any] = {"topic": self._topic}
-        if self._partitions is not None:
-            where["partitions"] = self._partitions
-        if self._cursor is None:
-            where["from"] = _text_of(self._start)
-        else:
-            where["cursor"] = self._cursor
-        self._is_subscribed = False
-        return Session(url, self._brokers.access, where, self.credit, self._begin)
+    async def start_frame(self) -> dict[str, Any]:
+        """What the next session asks for."""
+        start = {"from": _text_of(self._start)} if self.cursor is None else {"cursor": self.cursor}
+        where = {"topic": self.topic, "partitions": self._partitions, "selection": self._selection, **start}
+        return {"type": "subscribe", "credit": asdict(self.credit), **without_none(where)}
 
-    def _begin(self, subscribed: Mapping[str, Any]) -> None:
+    def resolve_start(self, frame: Mapping[str, Any]) -> None:
         """'latest' or a time is resolved once, so that it means the same after every reconnect."""
+        if self.cursor is not None:
+            return
+        self.cursor = frame["cursor"]
+        for place in frame["positions"]:
+            self.positions[place["partition"]] = place["nextOffset"]
+
+    def _begin(self, frame: Mapping[str, Any]) -> None:
         self._is_subscribed = True
         self._brokers.reachability.reached()
-        if self._cursor is not None:
-            return
-        self._cursor = subscribed["cursor"]
-        for place in subscribed["positions"]:
-            self.positions[place["partition"]] = place["nextOffset"]
+        self.resolve_start(frame)
+        if self._on_begin is not None:
+            self._on_begin(frame)
 
     async def _drop_session(self) -> None:
         session, self.session = self.session, None

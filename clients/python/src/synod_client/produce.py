@@ -27,7 +27,7 @@ class Payload:
 
     @classmethod
     def raw(cls, value: bytes, query: Query, content_type: str, headers: Mapping[str, str | bytes]) -> Self:
-        return cls("records", query, {**_record_headers(headers), "content-type": content_type}, value, 1)
+        return cls("records", query, {**record_headers(headers), "content-type": content_type}, value, 1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,7 @@ class Produce:
         return [Receipt.of_json(each) for each in body.get("results", [body])]
 
 
-def _record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:
+def record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:
     """Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names."""
     listed = ",".join(f"{name}={base64_of(value)}" for name, value in headers.items())
     return {"record-headers-base64": listed} if listed else {}

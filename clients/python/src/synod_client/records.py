@@ -73,7 +73,7 @@ class NewRecord:
 
     @classmethod
     def json(cls, value: Any, **more: Any) -> Self:
-        """Any JSON. Here and below, `more` takes `key`, `headers`, `partition` and `timestamp`."""
+        """Any JSON. Here and below, `more` takes `key`, `headers`, `partition`, `timestamp` and `expected_key_offset`."""
         return cls({"value": value, **_common(**more)})
 
     @classmethod
@@ -97,6 +97,7 @@ def _common(
     headers: Mapping[str, str | bytes] | None = None,
     partition: int | None = None,
     timestamp: datetime | None = None,
+    expected_key_offset: int | None = None,
 ) -> dict[str, Any]:
     given = (headers or {}).items()
     common = {
@@ -107,6 +108,7 @@ def _common(
         "headersBase64": {name: base64_of(each) for name, each in given if isinstance(each, bytes)} or None,
         "partition": partition,
         "timestamp": None if timestamp is None else timestamp.isoformat(),
+        "expectedKeyOffset": expected_key_offset,
     }
     return without_none(common)
 
@@ -166,7 +168,7 @@ class Page:
     cursor: str
     """Where the next page begins."""
     up_to_date: bool
-    """There was nothing more to read."""
+    """There was nothing more to read. Otherwise continue at the cursor, even if this page is empty."""
 
     @classmethod
     def of_json(cls, said: Mapping[str, Any]) -> Self:

@@ -34,19 +34,16 @@ class Session:
         self,
         url: str,
         access: Access,
-        subscribe: Mapping[str, Any],
+        start: Mapping[str, Any],
         credit: Credit,
-        on_subscribed: Callable[[Mapping[str, Any]], None],
+        on_begin: Callable[[Mapping[str, Any]], None],
     ) -> None:
         """Starts to connect. Errors are reported by `next`."""
-        granted = {"records": credit.records, "bytes": credit.bytes}
         self._url = url
         self._access = access
-        self._subscribe = encode_frame(
-            {"type": "subscribe", "id": SID, "sid": SID, "credit": granted, **subscribe}
-        )
+        self._start = encode_frame({"id": SID, "sid": SID, **start})
         self._credit = credit
-        self._on_subscribed = on_subscribed
+        self._on_begin = on_begin
         self._socket: ClientConnection | None = None
         # Bounded by the credit, since nothing but frames of records and one error is put into it.
         self._waiting: asyncio.Queue[RecordsFrame | SynodError] = asyncio.Queue()
@@ -94,7 +91,7 @@ class Session:
             connection = await Connection.open(self._url, self._access)
             self._socket = connection.socket
             with session_errors(self._socket):
-                await self._socket.send(self._subscribe)
+                await self._socket.send(self._start)
                 while True:
                     self._on(await connection.receive())
         except SynodError as error:
@@ -105,9 +102,11 @@ class Session:
             case RecordsFrame():
                 if "cursor" not in frame.members:
                     raise ValueError("The records have no cursor.")
-                self._waiting.put_nowait(frame)
-            case OtherFrame("subscribed", members):
-                self._on_subscribed(members)
+                # A frame without records costs no credit, so those must not pile up.
+                if frame.records or self._waiting.empty():
+                    self._waiting.put_nowait(frame)
+            case OtherFrame("subscribed" | "events", members):
+                self._on_begin(members)
             case OtherFrame("reset", members):
                 raise _trimmed(members["lost"])
 

@@ -1,4 +1,5 @@
 import type { Reachability } from '../reachability.ts'
+import { selectionFields } from '../selection.ts'
 import { Consumer, type Job } from './consumer.ts'
 import { PermanentFailure, reasonFor } from './failure.ts'
 import { failed, GIVEN_BACK, type GroupRecord } from './lease.ts'
@@ -32,7 +33,17 @@ export type GroupBatch = readonly GroupRecord[]
 export type WorkBatchOptions = WorkOptions<GroupBatch> & ConsumeBatchesOptions
 export type Handler<Input = GroupRecord> = (input: Input) => unknown
 
-const GROUP_OPTIONS = ['group', 'mode', 'from', 'member', 'signal', 'stopTimeoutMs', 'onOpen'] as const
+const SELECTION_OPTIONS = ['key', 'keyPrefix', 'filter'] as const
+const GROUP_OPTIONS = [
+  'group',
+  'mode',
+  'from',
+  'member',
+  'signal',
+  'stopTimeoutMs',
+  'onOpen',
+  ...SELECTION_OPTIONS,
+] as const
 const WORK_OPTIONS = [...GROUP_OPTIONS, 'concurrency', 'onError'] as const
 const BATCH_OPTIONS = ['limit', 'waitMs'] as const
 /** The client adds these itself. */
@@ -185,6 +196,8 @@ function checkOptions<Options extends GroupOptions>(
     )
   if (typeof options.group !== 'string')
     throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
+  // Called for its check of the keys.
+  selectionFields(options)
   checkRange('stopTimeoutMs', options.stopTimeoutMs ?? 0, 0, 86_400_000)
 }
 

@@ -1,9 +1,11 @@
 import { Connector, type ConnectorOptions } from '../connector.ts'
 import type { ClientFrame, GroupMode, GroupRequest, GroupTimes, ServerFrame } from '../frames.ts'
 import type { Reachability } from '../reachability.ts'
+import { frameSelection, type Selection } from '../selection.ts'
 import { GREETING_MS, SID, type Channel, type SessionEnd } from '../socket.ts'
 
-export interface GroupOptions {
+/** A selection limits a new group to those records. If the group has another one: `group-config-differs`. */
+export interface GroupOptions extends Selection {
   /** The name of the group. It is created on first use. */
   readonly group: string
   /** Default: the group's mode, or 'ordered' for a new group. If the group has the other mode: `group-config-differs`. */
@@ -163,6 +165,7 @@ export class Link {
             topic,
             group: this.#group,
             from,
+            selection: frameSelection(this.#options),
             credit: this.#credit,
           }),
         onFrame: (frame) => this.#receive(frame),

@@ -13,6 +13,7 @@ from ..connection import SID, Connection, session_errors
 from ..frames import OtherFrame, RecordsFrame
 from ..problem import NoResponse, SynodError, SynodProblem, is_passing
 from ..records import without_none
+from ..selection import Selection, selection_members
 
 GroupMode = Literal["ordered", "queue"]
 
@@ -33,6 +34,7 @@ class Membership:
     mode: GroupMode | None
     start: str | None
     member: str | None
+    selection: Selection | None = None
     group_id: str | None = None
     """With the id, a reconnect cannot create the group again."""
 
@@ -40,7 +42,10 @@ class Membership:
         group = without_none(
             {"name": self.group, "id": self.group_id, "mode": self.mode, "member": self.member}
         )
-        where = without_none({"topic": self.topic, "group": group, "from": self.start})
+        selection = selection_members(self.selection)
+        where = without_none(
+            {"topic": self.topic, "group": group, "from": self.start, "selection": selection}
+        )
         return {"type": "subscribe", "id": SID, "sid": SID, "credit": {"records": 0, "bytes": 0}, **where}
 
 

@@ -5,6 +5,7 @@ import dev.synod.client.AccessToken;
 import dev.synod.client.CallOptions;
 import dev.synod.client.Group;
 import dev.synod.client.NewRecord;
+import dev.synod.client.Selection;
 import dev.synod.client.SynodClient;
 import dev.synod.client.SynodProblem;
 import java.nio.file.Path;
@@ -52,12 +53,13 @@ final class Caller {
   }
 
   private static void call(SynodClient client, String topic, String action) throws InterruptedException {
+    String key = System.getenv("RECORD_KEY");
     if (action.equals("work")) {
       try (var worker = client.work(topic, Group.of("g"), record -> System.out.println("record " + record.offset()))) {
         worker.join();
       }
     } else if (action.equals("subscribe")) {
-      try (var records = client.subscribe(topic)) {
+      try (var records = client.with(key == null ? Selection.ALL : Selection.ALL.withKeys(key)).subscribe(topic)) {
         records.forEach(record -> System.out.println("record " + record.offset()));
       }
     } else if (action.equals("token")) {
@@ -67,7 +69,7 @@ final class Caller {
     } else {
       SynodClient impatient = client.with(new CallOptions(Duration.ofSeconds(30), 3));
       for (int left = Integer.parseInt(System.getenv().getOrDefault("COUNT", "1")); left > 0; left--) {
-        impatient.produce(topic, List.of(NewRecord.text("a")));
+        impatient.produce(topic, List.of(key == null ? NewRecord.text("a") : NewRecord.text("a").withKey(key)));
       }
     }
   }

@@ -28,6 +28,8 @@ public final class Main {
       Talk.report("subscribe", records::subscribe);
       Talk.report("hard-json", () -> HardJsonCase.run(client));
       Talk.report("binary-keys", () -> BinaryKeysCase.run(client));
+      Talk.report("keys", () -> KeyCases.keys(client));
+      Talk.report("table", () -> KeyCases.table(new SynodClient(urls)));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");
       Talk.report("not-found", () -> ErrorCases.notFound(client));

@@ -61,19 +61,21 @@ final class GroupConsumer {
   private SynodException failure;
   private boolean isFailureReported;
 
-  private GroupConsumer(Brokers brokers, OkHttpClient connections, String topic, Group group, Intake intake, LongSupplier clockMs) {
+  private GroupConsumer(
+      Brokers brokers, OkHttpClient connections, String topic, Selection selection, Group group, Intake intake, LongSupplier clockMs) {
     this.group = group;
     this.intake = intake;
     this.clockMs = clockMs;
     warnings = new Warnings(notices, topic, group.name(), clockMs);
-    link = new GroupLink(brokers, connections, topic, group, notices, nowMs -> mode.onDisconnected(nowMs));
+    link = new GroupLink(brokers, connections, topic, selection, group, notices, nowMs -> mode.onDisconnected(nowMs));
     tickedAtMs = clockMs.getAsLong();
     stalledAtMs = tickedAtMs;
     listenedAtMs = tickedAtMs;
   }
 
-  static GroupConsumer start(Brokers brokers, OkHttpClient connections, String topic, Group group, Intake intake, LongSupplier clockMs) {
-    GroupConsumer consumer = new GroupConsumer(brokers, connections, topic, group, intake, clockMs);
+  static GroupConsumer start(
+      Brokers brokers, OkHttpClient connections, String topic, Selection selection, Group group, Intake intake, LongSupplier clockMs) {
+    GroupConsumer consumer = new GroupConsumer(brokers, connections, topic, selection, group, intake, clockMs);
     Thread thread = new Thread(consumer::run, "synod-group-" + group.name());
     thread.setDaemon(true);
     thread.start();

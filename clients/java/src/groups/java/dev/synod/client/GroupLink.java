@@ -23,6 +23,7 @@ final class GroupLink {
   private final Brokers brokers;
   private final OkHttpClient connections;
   private final String topic;
+  private final Selection selection;
   private final Notices notices;
   private final LongConsumer onDisconnected;
 
@@ -60,10 +61,18 @@ final class GroupLink {
   private long creditRecords;
   private long creditBytes;
 
-  GroupLink(Brokers brokers, OkHttpClient connections, String topic, Group group, Notices notices, LongConsumer onDisconnected) {
+  GroupLink(
+      Brokers brokers,
+      OkHttpClient connections,
+      String topic,
+      Selection selection,
+      Group group,
+      Notices notices,
+      LongConsumer onDisconnected) {
     this.brokers = brokers;
     this.connections = connections.newBuilder().socketFactory(new NoDelaySockets(connections.socketFactory())).build();
     this.topic = topic;
+    this.selection = selection;
     this.group = group;
     this.notices = notices;
     this.onDisconnected = onDisconnected;
@@ -121,7 +130,8 @@ final class GroupLink {
     doubtedUntil = 0;
     hasLeft = false;
     String mode = mode() == null ? null : mode().name().toLowerCase(Locale.ROOT);
-    JsonObject subscribe = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", group.from());
+    JsonObject subscribe =
+        Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", group.from(), "selection", selection.members());
     subscribe.add("group", Frames.object("name", group.name(), "id", groupId, "mode", mode, "member", group.member()));
     subscribe.add("credit", Frames.object("records", 0, "bytes", 0));
     session = new Session(connections, broker(), subscribe, null);

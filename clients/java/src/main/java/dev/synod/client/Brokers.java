@@ -214,6 +214,8 @@ final class Brokers implements Interceptor {
   /** Reports whether the request is idempotent. */
   private static boolean isHarmlessTwice(Request request) {
     return HARMLESS_TWICE.contains(request.method())
+        // A second erasure of the same keys removes what the first one would.
+        || (request.method().equals("POST") && request.url().encodedPath().endsWith("/erase"))
         || request.header("Idempotency-Key") != null
         || request.header("Producer-Id") != null;
   }

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import okhttp3.HttpUrl;
 import okhttp3.OkHttpClient;
 
@@ -16,9 +18,17 @@ import okhttp3.OkHttpClient;
 final class Feed {
   private final Brokers brokers;
   private final OkHttpClient connections;
-  private final String topic;
-  private final String from;
+
+  /** The frame that starts the first session. */
+  private final JsonObject start;
+
   final Credit credit;
+
+  /** If set, returns the cursor for each new session. */
+  Supplier<String> restart;
+
+  /** Gets each subscribed frame, or each events frame of a watch. */
+  Consumer<JsonObject> onBegin = frame -> {};
 
   /** The next offset of each partition. */
   final Map<Integer, Long> positions = new TreeMap<>();
@@ -34,12 +44,18 @@ final class Feed {
   /** Consecutive failures, which determine the backoff. */
   int failures;
 
-  Feed(Brokers brokers, OkHttpClient connections, String topic, String from, Credit credit) {
+  Feed(Brokers brokers, OkHttpClient connections, JsonObject start, Credit credit) {
     this.brokers = brokers;
     this.connections = connections;
-    this.topic = topic;
-    this.from = from;
+    this.start = start;
     this.credit = credit;
+  }
+
+  /** For a feed that the library reads by itself. Its thread does not keep the process alive. */
+  static void inBackground(String name, Runnable read) {
+    Thread thread = new Thread(read, name);
+    thread.setDaemon(true);
+    thread.start();
   }
 
   /** The records of the next frame, reconnecting as needed; none once closed. */
@@ -47,6 +63,9 @@ final class Feed {
     while (!isClosed()) {
       HttpUrl broker = brokers.urls.get(brokerIndex);
       try {
+        if (restart != null && session().isEmpty()) {
+          cursor = restart.get();
+        }
         List<Sized> records = take(sessionAt(broker).next());
         if (!records.isEmpty()) {
           return records;
@@ -131,7 +150,7 @@ final class Feed {
     }
     if (session == null) {
       isSubscribed = false;
-      session = new Session(connections, broker, subscribeFrame(), credit);
+      session = new Session(connections, broker, startFrame(), credit);
     }
     return session;
   }
@@ -143,10 +162,12 @@ final class Feed {
     }
   }
 
-  private JsonObject subscribeFrame() {
-    JsonObject frame = Session.frame("subscribe", "id", Session.SID, "topic", topic);
-    frame.addProperty(cursor == null ? "from" : "cursor", cursor == null ? from : cursor);
-    frame.add("credit", Frames.object("records", credit.records(), "bytes", credit.bytes()));
+  private JsonObject startFrame() {
+    JsonObject frame = start.deepCopy();
+    if (cursor != null) {
+      frame.remove("from");
+      frame.addProperty("cursor", cursor);
+    }
     return frame;
   }
 
@@ -158,7 +179,10 @@ final class Feed {
     }
     isSubscribed = true;
     brokers.reachability.reached();
-    if (cursor == null) {
+    onBegin.accept(frame.header());
+    if (frame.type().equals("events")) {
+      failures = 0;
+    } else if (cursor == null) {
       // "latest" or a time is resolved once, so that it means the same after every reconnect.
       cursor = frame.header().get("cursor").getAsString();
       for (JsonElement each : frame.header().getAsJsonArray("positions")) {

@@ -92,6 +92,14 @@ public final class NewRecord {
     return with("timestamp", GSON.toJsonTree(DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(timestamp)));
   }
 
+  /**
+   * The call throws {@code key-changed} unless the latest record of this record's key has the offset. With -1, the key must have no
+   * value. All records of the call must go to one partition, and the topic needs {@code keyIndex}.
+   */
+  public NewRecord ifKeyAt(long offset) {
+    return with("expectedKeyOffset", GSON.toJsonTree(offset));
+  }
+
   private NewRecord with(String name, JsonElement member) {
     JsonObject changed = head.deepCopy();
     changed.add(name, member);

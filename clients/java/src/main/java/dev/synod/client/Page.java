@@ -8,7 +8,7 @@ import java.util.stream.StreamSupport;
  * Some records of all partitions.
  *
  * @param cursor where the next page begins
- * @param upToDate there was nothing more to read
+ * @param upToDate there was nothing more to read. Otherwise continue at the cursor, even if this page is empty
  */
 public record Page(List<SynodRecord> records, String cursor, boolean upToDate) {
   static Page of(JsonObject said) {

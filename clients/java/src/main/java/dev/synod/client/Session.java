@@ -155,7 +155,13 @@ final class Session extends WebSocketListener {
     try {
       frame = Frames.decode(message);
       switch (frame.type()) {
-        case "records", "subscribed" -> waiting.add(frame);
+        case "subscribed", "events" -> waiting.add(frame);
+        case "records" -> {
+          // A frame without records costs no credit, so those must not pile up.
+          if (!frame.records().isEmpty() || waiting.isEmpty() || subscribe.has("group")) {
+            waiting.add(frame);
+          }
+        }
         case "goaway" -> end(from, new NoResponse("The broker stops.", true, null));
         case "error" -> onError(from, frame.header());
         case "expiring" -> background.execute(() -> renew(from));

@@ -1,11 +1,12 @@
 package dev.synod.client;
 
-import com.google.gson.JsonElement;
+import static dev.synod.client.Calls.PLACEHOLDER;
+import static dev.synod.client.Calls.jsonBody;
+import static dev.synod.client.Calls.path;
+
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import dev.synod.client.ConsumerMode.Intake;
 import dev.synod.client.generated.ApiClient;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -14,7 +15,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import okhttp3.Headers;
 import okhttp3.HttpUrl;
@@ -22,7 +25,6 @@ import okhttp3.MediaType;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
 import okhttp3.RequestBody;
-import okhttp3.Response;
 import okio.ByteString;
 
 /**
@@ -33,15 +35,12 @@ import okio.ByteString;
  * at most every 30 seconds.
  */
 public final class SynodClient implements AutoCloseable {
-  /** A placeholder for the URL of the current broker. */
-  private static final String PLACEHOLDER = "http://broker";
-
-  private static final MediaType JSON = MediaType.get("application/json");
+  private static final int PATTERN_TOPIC_BYTES = 256 * 1024;
 
   private final Brokers brokers;
   private final OkHttpClient connections;
-  private final OkHttpClient http;
-  private final CallOptions options;
+  private final Calls calls;
+  private final Selection selection;
   private final ApiClient api;
 
   public SynodClient(List<String> urls) {
@@ -59,24 +58,32 @@ public final class SynodClient implements AutoCloseable {
   }
 
   public SynodClient(List<String> urls, OkHttpClient given, Access access) {
-    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access), CallOptions.DEFAULT);
+    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access));
   }
 
-  private SynodClient(Brokers brokers, OkHttpClient connections, CallOptions options) {
-    this(brokers, connections, brokers.inFrontOf(connections), options);
+  private SynodClient(Brokers brokers, OkHttpClient connections) {
+    this(brokers, connections, new Calls(brokers.inFrontOf(connections), CallOptions.DEFAULT), Selection.ALL);
   }
 
-  private SynodClient(Brokers brokers, OkHttpClient connections, OkHttpClient http, CallOptions options) {
+  private SynodClient(Brokers brokers, OkHttpClient connections, Calls calls, Selection selection) {
     this.brokers = brokers;
     this.connections = connections;
-    this.http = http;
-    this.options = options;
-    this.api = new ApiClient(http).setBasePath(PLACEHOLDER);
+    this.calls = calls;
+    this.selection = selection;
+    this.api = new ApiClient(calls.http()).setBasePath(PLACEHOLDER);
   }
 
   /** Returns this client with other retry limits. They do not apply to generated calls. */
   public SynodClient with(CallOptions options) {
-    return new SynodClient(brokers, connections, http, options);
+    return new SynodClient(brokers, connections, new Calls(calls.http(), options), selection);
+  }
+
+  /**
+   * Returns this client with a selection for its pages, streams and subscriptions, and for the groups that it creates. Joining a
+   * group that has another one throws {@code group-config-differs}. It does not apply to values, tables and erasures.
+   */
+  public SynodClient with(Selection selection) {
+    return new SynodClient(brokers, connections, calls, Objects.requireNonNull(selection));
   }
 
   /**
@@ -104,8 +111,7 @@ public final class SynodClient implements AutoCloseable {
 
   /** The same, with any of {@code partitions}, {@code replicationFactor} and {@code config}. */
   public void createTopic(String topic, JsonObject spec) {
-    RequestBody body = RequestBody.create(spec.toString().getBytes(StandardCharsets.UTF_8), JSON);
-    call(new Request.Builder().url(path(topic).build()).put(body)).close();
+    calls.send(new Request.Builder().url(path(topic).build()).put(jsonBody(spec))).close();
   }
 
   public List<Receipt> produce(String topic, List<NewRecord> records) {
@@ -136,7 +142,7 @@ public final class SynodClient implements AutoCloseable {
   public IngestResult ingest(String topic, Iterable<NewRecord> records, String key) {
     HttpUrl url = path(topic, "batches").build();
     Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))));
-    JsonObject found = json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
+    JsonObject found = calls.json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
     return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
   }
@@ -159,17 +165,13 @@ public final class SynodClient implements AutoCloseable {
         .forEach((name, text) -> all.add("Record-Headers-Base64", name + "=" + ByteString.encodeUtf8(text).base64()));
     RequestBody body = RequestBody.create(value, MediaType.get(contentType));
     Request.Builder post = request.newBuilder().headers(all.build()).post(body);
-    return store(topic, 1, post, options, identified -> List.of(Receipt.of(json(identified)))).get(0);
+    return store(topic, 1, post, options, identified -> List.of(Receipt.of(calls.json(identified)))).get(0);
   }
 
   /** Returns the raw value of one record; a tombstone has none. The read sees the writes of the given receipts. */
   public byte[] readBytes(String topic, int partition, long offset, List<Receipt> readAfter) {
     HttpUrl.Builder url = path(topic, "partitions", Integer.toString(partition), "records", Long.toString(offset));
-    try (Response response = call(reading(url, readAfter))) {
-      return response.body().bytes();
-    } catch (IOException cause) {
-      throw new NoResponse("The answer broke.", true, cause);
-    }
+    return Calls.bytesOf(calls.send(reading(url, readAfter)));
   }
 
   /**
@@ -183,14 +185,16 @@ public final class SynodClient implements AutoCloseable {
 
   /** Reads a page, waiting up to the given time (at most a minute) for a record. The wait extends the default timeout. */
   public Page readPage(String topic, String cursor, int limit, List<Receipt> readAfter, Duration wait) {
-    HttpUrl.Builder url = path(topic, "records").addQueryParameter("limit", Integer.toString(limit));
-    if (cursor != null) {
-      url.addQueryParameter("cursor", cursor);
-    }
+    HttpUrl.Builder url = page(topic, cursor, limit);
     if (!wait.isZero()) {
       url.addQueryParameter("wait", wait.toMillis() + "ms");
     }
-    return Page.of(json(reading(url, readAfter)));
+    return Page.of(calls.json(reading(url, readAfter)));
+  }
+
+  /** Like {@code readPage}, but backwards, and from the end if the cursor is null. */
+  public Page readNewest(String topic, String cursor, int limit, List<Receipt> readAfter) {
+    return Page.of(calls.json(reading(page(topic, cursor, limit).addQueryParameter("order", "newest"), readAfter)));
   }
 
   /**
@@ -200,7 +204,7 @@ public final class SynodClient implements AutoCloseable {
    */
   public RecordStream stream(String topic, String from, List<Receipt> readAfter) {
     HttpUrl.Builder url = path(topic, "stream").addQueryParameter("from", from).addQueryParameter("follow", "false");
-    return new RecordStream(call(reading(url, readAfter)));
+    return new RecordStream(calls.send(reading(selection.addTo(url), readAfter)));
   }
 
   /** Follows the topic from its earliest record. */
@@ -214,7 +218,7 @@ public final class SynodClient implements AutoCloseable {
    * page
    */
   public Subscription subscribe(String topic, String from, Credit credit) {
-    return new Subscription(new Feed(brokers, connections, topic, from, credit));
+    return new Subscription(feed(topic, from, credit, selection));
   }
 
   /** Resumes at the positions of an earlier subscription. */
@@ -229,7 +233,49 @@ public final class SynodClient implements AutoCloseable {
   public BatchSubscription subscribeBatches(String topic, BatchOptions options) {
     String from = options.cursor() == null ? options.from() : "cursor:" + options.cursor();
     Credit oneBatch = new Credit(options.limit(), Credit.DEFAULT.bytes());
-    return new BatchSubscription(new Feed(brokers, connections, topic, from, oneBatch), options.maxWait());
+    return new BatchSubscription(feed(topic, from, oneBatch, selection), options.maxWait());
+  }
+
+  /**
+   * Like {@code subscribeBatches}, for all topics that match a pattern such as {@code orders-*}, as they come and go. {@code from}
+   * applies to those that exist now, and later ones are read from their beginning. Each topic takes a connection and two threads.
+   */
+  public PatternSubscription subscribePattern(String pattern, BatchOptions options) {
+    Feed watch = new Feed(brokers, connections, Session.frame("watch", "id", Session.SID, "feed", "topics", "pattern", pattern), null);
+    Credit oneBatch = new Credit(options.limit(), PATTERN_TOPIC_BYTES);
+    return new PatternSubscription(pattern, options, watch, (topic, from) -> feed(topic, from, oneBatch, selection));
+  }
+
+  /** Gets, puts, deletes and lists the latest values of a topic's keys. */
+  public Values values(String topic) {
+    return new Values(calls, topic, false);
+  }
+
+  /** Loads the latest record of each key, and keeps them current until the table is closed. */
+  public Table table(String topic) {
+    return table(topic, "", (before, after) -> {});
+  }
+
+  /**
+   * The same, for the keys with a prefix.
+   * @param onChange gets the key's record before and after each later change, on the table's thread. Null stands for no value
+   */
+  public Table table(String topic, String keyPrefix, BiConsumer<SynodRecord, SynodRecord> onChange) {
+    Selection keys = keyPrefix.isEmpty() ? Selection.ALL : Selection.ALL.withKeyPrefixes(keyPrefix);
+    return new Table(values(topic), keyPrefix, feed(topic, null, Credit.DEFAULT, keys), onChange);
+  }
+
+  /**
+   * Erases all records of these keys from all disks, and returns when that is done. It waits for brokers that are down; the
+   * CallOptions apply to each request. The erasure goes on if the thread is interrupted.
+   */
+  public void erase(String topic, String... keys) {
+    eraseBytes(topic, Stream.of(keys).map(key -> key.getBytes(StandardCharsets.UTF_8)).toList());
+  }
+
+  /** Like {@code erase}, for keys of any bytes. */
+  public void eraseBytes(String topic, List<byte[]> keys) {
+    values(topic).erase(keys);
   }
 
   /**
@@ -274,13 +320,23 @@ public final class SynodClient implements AutoCloseable {
    */
   public AccessToken createToken(List<String> grants, String subject, Duration lifetime) {
     JsonObject spec = Frames.object("grants", grants, "subject", subject, "expiresInMs", lifetime == null ? null : lifetime.toMillis());
-    RequestBody body = RequestBody.create(spec.toString().getBytes(StandardCharsets.UTF_8), JSON);
-    JsonObject created = json(new Request.Builder().url(PLACEHOLDER + "/v1/tokens").post(body));
+    JsonObject created = calls.json(new Request.Builder().url(PLACEHOLDER + "/v1/tokens").post(jsonBody(spec)));
     return new AccessToken(created.get("token").getAsString(), OffsetDateTime.parse(created.get("expiresAt").getAsString()));
   }
 
+  private Feed feed(String topic, String from, Credit credit, Selection selected) {
+    JsonObject start = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", from, "selection", selected.members());
+    start.add("credit", Frames.object("records", credit.records(), "bytes", credit.bytes()));
+    return new Feed(brokers, connections, start, credit);
+  }
+
+  private HttpUrl.Builder page(String topic, String cursor, int limit) {
+    HttpUrl.Builder url = selection.addTo(path(topic, "records")).addQueryParameter("limit", Integer.toString(limit));
+    return cursor == null ? url : url.addQueryParameter("cursor", cursor);
+  }
+
   private GroupConsumer join(String topic, Group group, Intake intake) {
-    return GroupConsumer.start(brokers, connections, topic, group, intake, () -> System.nanoTime() / 1_000_000);
+    return GroupConsumer.start(brokers, connections, topic, selection, group, intake, () -> System.nanoTime() / 1_000_000);
   }
 
   private static void checkOneThread(Group group) {
@@ -305,22 +361,14 @@ public final class SynodClient implements AutoCloseable {
   }
 
   private static RequestBody bodyOf(List<NewRecord> records) {
-    return RequestBody.create(NewRecord.batchOf(records), JSON);
+    return RequestBody.create(NewRecord.batchOf(records), Calls.JSON);
   }
 
   private List<Receipt> postBatch(Request.Builder request) {
-    JsonObject answer = json(request);
+    JsonObject answer = calls.json(request);
     return StreamSupport.stream(answer.getAsJsonArray("results").spliterator(), false)
         .map(each -> Receipt.of(each.getAsJsonObject()))
         .toList();
-  }
-
-  private static HttpUrl.Builder path(String topic, String... more) {
-    HttpUrl.Builder url = HttpUrl.get(PLACEHOLDER).newBuilder().addPathSegments("v1/topics").addPathSegment(topic);
-    for (String segment : more) {
-      url.addPathSegment(segment);
-    }
-    return url;
   }
 
   private static Request.Builder producing(HttpUrl.Builder url, ProduceOptions options) {
@@ -338,23 +386,5 @@ public final class SynodClient implements AutoCloseable {
     Request.Builder request = new Request.Builder().url(url.build());
     String places = Receipt.placesOf(readAfter);
     return places == null ? request : request.header("Read-After", places);
-  }
-
-  private JsonObject json(Request.Builder request) {
-    try (Response response = call(request)) {
-      JsonElement said = JsonParser.parseString(response.body().string());
-      return said.getAsJsonObject();
-    } catch (IOException cause) {
-      throw new NoResponse("The answer broke.", true, cause);
-    }
-  }
-
-  private Response call(Request.Builder request) {
-    try {
-      return http.newCall(request.tag(CallOptions.class, options).build()).execute();
-    } catch (IOException failure) {
-      SynodException reason = SynodException.reasonOf(failure);
-      throw reason == null ? new NoResponse("No broker answered.", true, failure) : reason;
-    }
   }
 }

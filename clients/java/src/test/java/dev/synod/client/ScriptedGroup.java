@@ -46,7 +46,7 @@ final class ScriptedGroup implements AutoCloseable {
     List<String> urls = List.of(server.url("/").toString());
     client = new SynodClient(urls);
     LongSupplier clockMs = () -> System.nanoTime() / 1_000_000 + skippedMs.get();
-    consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls)), new OkHttpClient(), "t", group, intake, clockMs);
+    consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls)), new OkHttpClient(), "t", Selection.ALL, group, intake, clockMs);
     accept();
   }
 
