@@ -77,12 +77,12 @@ export const REGISTER_MUTANTS: readonly BrokersMutant[] = [
 /** A replica in such a state skips the read barriers that it is asked for while it has conditional appends. */
 function skipBarriers(isSkipped: (paxos: Paxos) => boolean): () => () => void {
   const counts = new WeakMap<ConditionGuards, number>()
-  const watchesOf = new WeakMap<object, ConditionGuards>()
+  const guardsOf = new WeakMap<object, ConditionGuards>()
   const count = (guards: ConditionGuards, more: number) =>
     counts.set(guards, (counts.get(guards) ?? 0) + more)
   return together(
     wrapping(Indexer, 'wake', (wake) => (index) => {
-      watchesOf.set(index.partition.replica, index.guards)
+      guardsOf.set(index.partition.replica, index.guards)
       wake(index)
     }),
     wrapping(ConditionGuards, 'open', (open, guards) => (body, keys) => count(guards, 1) && open(body, keys)),
@@ -91,7 +91,7 @@ function skipBarriers(isSkipped: (paxos: Paxos) => boolean): () => () => void {
       Replica,
       'readBarrier',
       (readBarrier, replica) => () =>
-        counts.get(watchesOf.get(replica)!) && isSkipped(replica.paxos)
+        counts.get(guardsOf.get(replica)!) && isSkipped(replica.paxos)
           ? Promise.resolve(replica.appliedSlot)
           : readBarrier(),
     ),
