@@ -61,10 +61,10 @@ const PROGRAMS = {
     idle: ['bench/idle', 'what 1,000 idle topics cost'],
     'jwt-flood': ['bench/floods/jwt-flood', 'produce latency during a flood of forged JWTs'],
     keys: [
-      'bench/keys',
+      'bench/keys/index',
       'the key index: heap, a latest value, the history of a key, and W3 with random keys',
     ],
-    'key-readers': ['bench/key-readers', '10,000 live readers with a key each, against W1 without readers'],
+    'key-readers': ['bench/keys/readers', '10,000 live readers with a key each, against W1 without readers'],
     'kill-all': ['bench/kill-all', 'kill -9 of all brokers under load'],
     overload: ['bench/overload', 'throughput and memory when a broker is offered more than it can store'],
     profile: ['bench/profile', 'where the leader spends its CPU time'],

@@ -5,7 +5,7 @@ import { GROUP_STATE_NAMES, type GroupPage, type GroupSummary, type GroupTotals 
 import type { Coordinator } from './coordinator/coordinator.ts'
 import { requireVerdict } from './coordinator/errors.ts'
 import type { ShardLeadership } from './coordinator/leadership.ts'
-import { summarizeGroups } from './coordinator/status.ts'
+import { summarizeGroups } from './coordinator/reports/status.ts'
 import type { ShardRouter } from './shard-router.ts'
 
 type NameQuery = Omit<GroupQuery, 'topic'> & { readonly topicId: string | undefined }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { errorPattern } from '../../../../src/services/groups/coordinator/record-list.ts'
-import { verdictOf, type Facts } from '../../../../src/services/groups/coordinator/verdict.ts'
+import { errorPattern } from '../../../../src/services/groups/coordinator/reports/record-list.ts'
+import { verdictOf, type Facts } from '../../../../src/services/groups/coordinator/reports/verdict.ts'
 import { defaultGroupConfig, type GroupConfig } from '../../../../src/services/groups/port/settings.ts'
 import {
   GROUP_STATE_NAMES,

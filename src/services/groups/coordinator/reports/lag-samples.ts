@@ -1,9 +1,9 @@
-import { Ticker } from '../../../base/time/ticker.ts'
-import { LAG_HISTORY, type GroupRates, type LagSample } from '../port/status.ts'
-import { partitionView } from '../machine/queries.ts'
-import type { ConsumerGroup } from '../machine/state.ts'
-import type { ShardLeadership } from './leadership.ts'
-import { lookaheadOf } from './lookahead.ts'
+import { Ticker } from '../../../../base/time/ticker.ts'
+import { LAG_HISTORY, type GroupRates, type LagSample } from '../../port/status.ts'
+import { partitionView } from '../../machine/queries.ts'
+import type { ConsumerGroup } from '../../machine/state.ts'
+import type { ShardLeadership } from '../leadership.ts'
+import { lookaheadOf } from '../lookahead.ts'
 
 const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 /** Rates are averages over this many intervals. */

@@ -1,11 +1,11 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
-import { LightAbort } from '../../../base/time/light-abort.ts'
-import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
-import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
-import { ClientGone } from '../../service/caller.ts'
+import { SynodError } from '../../../../base/errors.ts'
+import { LightAbort } from '../../../../base/time/light-abort.ts'
+import type { Fetched, Settlement } from '../../../../services/groups/port/groups.ts'
+import { GROUP_LIMITS, GROUP_MODES } from '../../../../services/groups/port/settings.ts'
+import { ClientGone } from '../../../service/caller.ts'
 import {
   DELAY_MS_MAX,
   fetchDelivery,
@@ -13,11 +13,11 @@ import {
   RELEASE_DELAY_MS,
   settleDelivery,
   type DeliveryRequest,
-} from '../../service/groups/deliveries.ts'
-import type { GroupAddress } from '../../service/groups/lookup.ts'
-import { PAGE_BYTES, WAIT_MS_MAX } from '../../service/read/page.ts'
-import { topicIdentity } from '../../service/topics.ts'
-import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../api/endpoint.ts'
+} from '../../../service/groups/deliveries.ts'
+import type { GroupAddress } from '../../../service/groups/lookup.ts'
+import { PAGE_BYTES, WAIT_MS_MAX } from '../../../service/read/page.ts'
+import { topicIdentity } from '../../../service/topics.ts'
+import { ALREADY_SENT, directEndpoint, endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
   attemptSchema,
   CREATE_CODES,
@@ -36,15 +36,15 @@ import {
   releaseDelaySchema,
   sourceSchema,
   topicIdSchema,
-} from '../api/group-schemas.ts'
-import { durationParameter, flagParameter, idempotencyKey, integerParameter } from '../api/parameters.ts'
-import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../api/responses.ts'
-import { bounded, count, recordSchema } from '../api/schemas.ts'
-import { recordJson } from '../records/record-json.ts'
-import { valueHeaders } from '../records/value-headers.ts'
-import type { Exchange } from '../server/context.ts'
-import { abortOnDisconnect } from '../server/http-connection.ts'
-import { reserveUntilSent, sendJson, sendResponse, type FullResponse } from '../server/response.ts'
+} from '../../api/group-schemas.ts'
+import { durationParameter, flagParameter, idempotencyKey, integerParameter } from '../../api/parameters.ts'
+import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../../api/responses.ts'
+import { bounded, count, recordSchema } from '../../api/schemas.ts'
+import { recordJson } from '../../records/record-json.ts'
+import { valueHeaders } from '../../records/value-headers.ts'
+import type { Exchange } from '../../server/context.ts'
+import { abortOnDisconnect } from '../../server/http-connection.ts'
+import { reserveUntilSent, sendJson, sendResponse, type FullResponse } from '../../server/response.ts'
 
 const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPerDelivery }
 /** Proxies reject response headers of more than a few KiB. */

@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../../base/errors.ts'
-import type { Topic } from '../../../base/topic.ts'
-import { permits } from '../../../services/access/requirements.ts'
-import type { RecordSelection } from '../../../services/groups/port/groups.ts'
+import { SynodError } from '../../../../base/errors.ts'
+import type { Topic } from '../../../../base/topic.ts'
+import { permits } from '../../../../services/access/requirements.ts'
+import type { RecordSelection } from '../../../../services/groups/port/groups.ts'
 import {
   RECORD_ACTIONS,
   RECORD_STATES,
@@ -11,24 +11,30 @@ import {
   type RecordId,
   type RecordState,
   type UnfinishedRecord,
-} from '../../../services/groups/port/status.ts'
-import type { Log } from '../../../services/log/port/log.ts'
-import type { StoredRecord } from '../../../services/log/port/record.ts'
-import { checkDistinct, recordIdText } from '../../service/groups/deliveries.ts'
-import { findGroupRef, type GroupAddress } from '../../service/groups/lookup.ts'
-import { ONE_BATCH, trimmedTo } from '../../service/log-reads.ts'
-import { PAGE_BYTES, PageItems } from '../../service/read/page.ts'
-import { encodingTurn } from '../../service/read/scheduler.ts'
-import { ALREADY_SENT, endpoint, type Endpoint } from '../api/endpoint.ts'
-import { GROUP_CODES, GROUP_PATH, groupParams, parseRecordId, recordIdsSchema } from '../api/group-schemas.ts'
-import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
-import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
-import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
-import { recordJson, withMembers } from '../records/record-json.ts'
-import { timeText } from '../records/timestamp.ts'
-import type { Exchange } from '../server/context.ts'
-import { reserveUntilSent, sendJson } from '../server/response.ts'
-import { failuresShape } from './group-status.ts'
+} from '../../../../services/groups/port/status.ts'
+import type { Log } from '../../../../services/log/port/log.ts'
+import type { StoredRecord } from '../../../../services/log/port/record.ts'
+import { checkDistinct, recordIdText } from '../../../service/groups/deliveries.ts'
+import { findGroupRef, type GroupAddress } from '../../../service/groups/lookup.ts'
+import { ONE_BATCH, trimmedTo } from '../../../service/log-reads.ts'
+import { PAGE_BYTES, PageItems } from '../../../service/read/page.ts'
+import { encodingTurn } from '../../../service/read/scheduler.ts'
+import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
+import {
+  GROUP_CODES,
+  GROUP_PATH,
+  groupParams,
+  parseRecordId,
+  recordIdsSchema,
+} from '../../api/group-schemas.ts'
+import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../../api/paging.ts'
+import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
+import { count, listSchema, recordSchema, time } from '../../api/schemas.ts'
+import { recordJson, withMembers } from '../../records/record-json.ts'
+import { timeText } from '../../records/timestamp.ts'
+import type { Exchange } from '../../server/context.ts'
+import { reserveUntilSent, sendJson } from '../../server/response.ts'
+import { failuresShape } from './status.ts'
 
 /** delivery:partition@offset */
 const PAGE_KEY = /^\d{1,15}:\d{1,5}@\d{1,15}$/

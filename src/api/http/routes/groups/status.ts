@@ -1,17 +1,17 @@
 import { z } from '@hono/zod-openapi'
 
-import type { Topic } from '../../../base/topic.ts'
+import type { Topic } from '../../../../base/topic.ts'
 import {
   GROUP_STATE_NAMES,
   LAG_HISTORY,
   type GroupState,
   type GroupStatus,
   type GroupSummary,
-} from '../../../services/groups/port/status.ts'
-import { recordIdText } from '../../service/groups/deliveries.ts'
-import { findGroupRef } from '../../service/groups/lookup.ts'
-import { findTopic } from '../../service/topics.ts'
-import { endpoint, type Endpoint } from '../api/endpoint.ts'
+} from '../../../../services/groups/port/status.ts'
+import { recordIdText } from '../../../service/groups/deliveries.ts'
+import { findGroupRef } from '../../../service/groups/lookup.ts'
+import { findTopic } from '../../../service/topics.ts'
+import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import {
   GROUP_CODES,
   GROUP_PATH,
@@ -19,14 +19,14 @@ import {
   memberNameSchema,
   positionShape,
   recordIdSchema,
-} from '../api/group-schemas.ts'
-import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
-import { topicParams } from '../api/parameters.ts'
-import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
-import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../api/schemas.ts'
-import { timeText } from '../records/timestamp.ts'
-import type { RequestContext } from '../server/context.ts'
-import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './groups.ts'
+} from '../../api/group-schemas.ts'
+import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../../api/paging.ts'
+import { topicParams } from '../../api/parameters.ts'
+import { jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
+import { brokerIdSchema, count, listSchema, partitionNumber, time } from '../../api/schemas.ts'
+import { timeText } from '../../records/timestamp.ts'
+import type { RequestContext } from '../../server/context.ts'
+import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './admin.ts'
 
 const PAGE_KEYS = {
   /** topic/group */

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { call } from '../test/system/api.ts'
-import { spreadOf } from './compare/table.ts'
-import { FrameSocket } from './support/frame-socket.ts'
-import { httpLoad, produceLoad } from './support/http-load.ts'
-import { benchOptions } from './support/options.ts'
-import { cpuSeconds, pidsOf } from './support/processes.ts'
-import { withCluster } from './support/run.ts'
+import { call } from '../../test/system/api.ts'
+import { spreadOf } from '../compare/table.ts'
+import { FrameSocket } from '../support/frame-socket.ts'
+import { httpLoad, produceLoad } from '../support/http-load.ts'
+import { benchOptions } from '../support/options.ts'
+import { cpuSeconds, pidsOf } from '../support/processes.ts'
+import { withCluster } from '../support/run.ts'
 
 /**
  * W1 with keys, on a topic whose leader also serves live readers with a key each, against the same load without readers. In

@@ -1,5 +1,5 @@
 // Lists the unfinished records of a group, sums them up by error, and acts on those that an operator selects.
-import type { RecordQuery, RecordSelection } from '../port/groups.ts'
+import type { RecordQuery, RecordSelection } from '../../port/groups.ts'
 import type {
   ErrorCount,
   ErrorSummary,
@@ -7,16 +7,16 @@ import type {
   RecordPage,
   RecordPlace,
   UnfinishedRecord,
-} from '../port/status.ts'
-import type { ActCommand } from '../machine/commands.ts'
-import type { OpenRecord } from '../machine/open-records.ts'
-import { visitRecords, type ShardMoment } from '../machine/record-views.ts'
-import { toRuns } from '../machine/runs.ts'
-import type { ConsumerGroup } from '../machine/state.ts'
-import type { GroupKey, ShardLeadership } from './leadership.ts'
-import { CALL_SCAN_BYTES } from './lookahead.ts'
-import { recordTrims } from './topic-sync.ts'
-import { recordGaps } from './vanished-records.ts'
+} from '../../port/status.ts'
+import type { ActCommand } from '../../machine/commands.ts'
+import type { OpenRecord } from '../../machine/open-records.ts'
+import { visitRecords, type ShardMoment } from '../../machine/record-views.ts'
+import { toRuns } from '../../machine/runs.ts'
+import type { ConsumerGroup } from '../../machine/state.ts'
+import type { GroupKey, ShardLeadership } from '../leadership.ts'
+import { CALL_SCAN_BYTES } from '../lookahead.ts'
+import { recordTrims } from '../topic-sync.ts'
+import { recordGaps } from '../vanished-records.ts'
 
 const ERRORS_MAX = 50
 /** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */

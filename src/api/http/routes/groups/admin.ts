@@ -1,24 +1,24 @@
 import { z } from '@hono/zod-openapi'
 
-import { configError, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
-import type { ChangeOf } from '../../../base/settings.ts'
-import { isCompacted } from '../../../base/topic-settings.ts'
-import type { Topic } from '../../../base/topic.ts'
-import { authorize } from '../../../services/access/requirements.ts'
-import type { GroupRef } from '../../../services/groups/port/groups.ts'
-import { groupSettings, type GroupConfig } from '../../../services/groups/port/settings.ts'
-import type { GroupInfo, GroupPosition } from '../../../services/groups/port/status.ts'
-import { parseSelection } from '../../../services/log/port/selection.ts'
-import type { Caller } from '../../service/caller.ts'
+import { configError, rejectInternalTopic, SynodError } from '../../../../base/errors.ts'
+import type { ChangeOf } from '../../../../base/settings.ts'
+import { isCompacted } from '../../../../base/topic-settings.ts'
+import type { Topic } from '../../../../base/topic.ts'
+import { authorize } from '../../../../services/access/requirements.ts'
+import type { GroupRef } from '../../../../services/groups/port/groups.ts'
+import { groupSettings, type GroupConfig } from '../../../../services/groups/port/settings.ts'
+import type { GroupInfo, GroupPosition } from '../../../../services/groups/port/status.ts'
+import { parseSelection } from '../../../../services/log/port/selection.ts'
+import type { Caller } from '../../../service/caller.ts'
 import {
   findGroupRef,
   fullGroupId,
   resolvePositions,
   type GroupAddress,
-} from '../../service/groups/lookup.ts'
-import { findPartition, topicNotFound } from '../../service/topics.ts'
-import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
+} from '../../../service/groups/lookup.ts'
+import { findPartition, topicNotFound } from '../../../service/topics.ts'
+import { endpoint, type Endpoint } from '../../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
 import {
   CREATE_CODES,
   FROM_DOC,
@@ -30,8 +30,8 @@ import {
   memberNameSchema,
   POSITION_CODES,
   positionShape,
-} from '../api/group-schemas.ts'
-import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
+} from '../../api/group-schemas.ts'
+import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import {
   bounded,
   configChange,
@@ -40,8 +40,8 @@ import {
   selectionSchema,
   settingsShape,
   topicNameSchema,
-} from '../api/schemas.ts'
-import type { RequestContext } from '../server/context.ts'
+} from '../../api/schemas.ts'
+import type { RequestContext } from '../../server/context.ts'
 
 const configShape = settingsShape(groupSettings)
 const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {

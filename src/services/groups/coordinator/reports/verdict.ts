@@ -1,5 +1,5 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
-import type { GroupConfig } from '../port/settings.ts'
+import type { GroupConfig } from '../../port/settings.ts'
 import {
   GROUP_STATES,
   progressCommand,
@@ -7,7 +7,7 @@ import {
   type GroupSummary,
   type GroupVerdict,
   type UnfinishedRecord,
-} from '../port/status.ts'
+} from '../../port/status.ts'
 
 /** Records that have waited for less than this have only just arrived. */
 const FRESH_MS = 5_000
