@@ -105,9 +105,9 @@ function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'
   return isRead ? 'readBytesPerSecond' : undefined
 }
 
-/** The caller pays when the response is ready, not when it has read it. */
-function payWhenSent({ meter, principal, incoming, outgoing }: Exchange): void {
-  if (principal.limits.readBytesPerSecond === undefined || incoming.method === 'HEAD') return
+/** The caller pays when the response is ready, not when it has read it. HEAD costs the broker as much as GET. */
+function payWhenSent({ meter, principal, outgoing }: Exchange): void {
+  if (principal.limits.readBytesPerSecond === undefined) return
   outgoing.once('prefinish', () => {
     if (outgoing.statusCode === 200)
       meter.pay('readBytesPerSecond', Number(outgoing.getHeader('content-length') ?? 0))

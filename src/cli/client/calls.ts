@@ -130,7 +130,7 @@ export async function pageWithLines<Page>(
   return { ...page, lines: lines.map((line, index) => ({ record: page.records[index]!, line })) }
 }
 
-export function readPartitionPage(
+export function fetchPartitionPage(
   { api }: ClusterClient,
   path: { readonly topic: string; readonly partition: number },
   range: { readonly from: string; readonly until?: string; readonly limit: number },

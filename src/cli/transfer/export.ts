@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine } from '../../../clients/typescript/src/client.ts'
-import { checkSameTopic, getTopic, readPartitionPage, resolveOffset } from '../client/calls.ts'
+import { checkSameTopic, getTopic, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { keepTrying } from '../client/patience.ts'
 import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
@@ -71,7 +71,7 @@ async function resolveRanges(
   const offsetOf = async (partition: number, position: string, ifUnlisted: string): Promise<number> => {
     if (selection !== undefined && /^-\d/.test(position)) {
       // These are the last records that match.
-      const page = await readPartitionPage(
+      const page = await fetchPartitionPage(
         options.cluster,
         { topic: topic.name, partition },
         { from: position, limit: 1 },
@@ -156,7 +156,7 @@ async function* partsOf(
     }
   while (nextOffset < untilOffset) {
     const range = { from: String(nextOffset), until: String(untilOffset), limit: 1_000 }
-    const page = await readPartitionPage(cluster, { topic, partition }, range, selection)
+    const page = await fetchPartitionPage(cluster, { topic, partition }, range, selection)
     if (page.nextOffset <= nextOffset)
       throw new CommandError(EXIT.tryAgain, `Partition ${partition} of ${topic} ends at ${nextOffset}.`, {
         hint: `This broker has not caught up to offset ${untilOffset}. Try another broker with --url.`,

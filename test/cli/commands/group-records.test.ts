@@ -120,7 +120,7 @@ test('synod group, on single records', async (t) => {
     assert.match(await run(`show ${name} g`), /dead-letter topic \S+ does not exist/)
   })
 
-  await t.test('redrive does not bring back the old value of a key, unless it is told to', async () => {
+  await t.test('redrive does not bring back the old value of a key, unless it learns to', async () => {
     const dead = await scene([0])
     const { name, topic, group, fetch, produce } = await scene([0], PARKING_QUEUE)
     await api

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Topic } from '../../../src/base/topic.ts'
+import { timeSpan } from '../../../src/services/insight/time-search.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
 import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { settingsAt } from '../../../src/services/metadata/machine/topic-config.ts'
@@ -90,6 +91,8 @@ test('records younger than compactAfterMs stay, and survivors are found by their
     [await offsetAt(0), await offsetAt(appendedAtMs), await offsetAt(appendedAtMs + 1)],
     [0, 3, 5],
   )
+  const [firstMs, lastMs] = (await cluster.finish(timeSpan(partitionOn(cluster, leader, topic))))!
+  assert.deepEqual([firstMs <= appendedAtMs - 4_000, lastMs], [true, appendedAtMs])
 })
 
 test('a log that has doubled is compacted, and a replica that missed it gets the survivors', async (t) => {

@@ -169,7 +169,11 @@ export const LATEST_VALUE_ENDPOINTS: readonly Endpoint[] = [
         freshnessOf(query, headers),
       )
       const ETag = keyEtag(exchange, topic, record.offset)
-      if (sentNotModified(exchange, headers['if-none-match'], { ETag })) return ALREADY_SENT
+      if (sentNotModified(exchange, headers['if-none-match'], { ETag })) {
+        // The broker has loaded the value all the same.
+        exchange.meter.pay('readBytesPerSecond', record.value.length)
+        return ALREADY_SENT
+      }
       const sent = Object.assign(valueHeaders(partition, record), { ETag })
       if (mayRunAsCode(exchange.incoming, record.contentType))
         sent['Content-Type'] = 'text/plain; charset=utf-8'

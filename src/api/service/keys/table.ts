@@ -13,7 +13,7 @@ import { findIndexedTopic } from './latest-values.ts'
 const SCAN_BYTES_MAX = 16 * 1024 * 1024
 const SCAN_MS_MAX = 100
 
-export interface TableRequest<Item extends string | Uint8Array> extends Omit<
+export interface TablePageRequest<Item extends string | Uint8Array> extends Omit<
   PageRequest<Item>,
   'waitMs' | 'left'
 > {
@@ -43,7 +43,7 @@ interface TablePosition {
  */
 export async function readTablePage<Item extends string | Uint8Array>(
   caller: Caller,
-  request: TableRequest<Item>,
+  request: TablePageRequest<Item>,
 ): Promise<TablePage<Item>> {
   const { topicName, pageToken, encode } = request
   const { meter, ports, account } = caller

@@ -5,13 +5,17 @@ import type { KeyHash } from '../port/key-hash.ts'
 import { batchBody } from '../records/committed-batch.ts'
 import { eachKey } from './batch-keys.ts'
 import type { KeyIndex } from './key-index.ts'
-import { putKey, recordRowKey, type Head } from './rows.ts'
+import { putKey, recordRowKey, type GenerationHead } from './rows.ts'
 
 /** One read of the log. Hashing its keys blocks the event loop for a few milliseconds. */
 const READ = { recordsMax: 1_000, bytesMax: 1024 * 1024, waitMs: 0, signal: undefined }
 
 /** A generation without rows, which begins at the start of the log. */
-export function newHead({ partition, placement }: KeyIndex, generation: number, isServing: boolean): Head {
+export function newHead(
+  { partition, placement }: KeyIndex,
+  generation: number,
+  isServing: boolean,
+): GenerationHead {
   const { group, logStart, compactionSlot } = partition
   const { partitionCount } = placement
   const empty = { fromOffset: logStart, untilOffset: logStart, rowCount: 0, hasStrays: false }
@@ -23,7 +27,7 @@ export function newHead({ partition, placement }: KeyIndex, generation: number, 
  * or the replica may have left and returned, or an unsafe recovery may have given its offsets to other records.
  */
 export async function fitsLog(
-  head: Head,
+  head: GenerationHead,
   index: KeyIndex,
   store: Pick<LogStore, 'readEntries'>,
 ): Promise<boolean> {
@@ -37,7 +41,10 @@ export async function fitsLog(
  * Whether a new generation should replace this one: compaction has run, or half of its offsets are trimmed. The log has about
  * doubled before either happens, so each record is indexed only a few times.
  */
-export function isStale(head: Head, { partition: { logStart, compactionSlot } }: KeyIndex): boolean {
+export function isStale(
+  head: GenerationHead,
+  { partition: { logStart, compactionSlot } }: KeyIndex,
+): boolean {
   const trimmed = logStart - head.fromOffset
   return head.compactionSlot < compactionSlot || (trimmed > 0 && trimmed >= head.untilOffset - logStart)
 }
@@ -47,10 +54,10 @@ export function isStale(head: Head, { partition: { logStart, compactionSlot } }:
  * Errors: those of `Partition.read`.
  */
 export async function extend(
-  head: Head,
+  head: GenerationHead,
   index: KeyIndex,
   { untilOffset, rows, hash }: { untilOffset: number; rows: WriteOperation[]; hash(key: Buffer): KeyHash },
-): Promise<Head> {
+): Promise<GenerationHead> {
   const { partition, placement } = index
   const fromOffset = Math.max(head.untilOffset, partition.logStart)
   if (fromOffset >= untilOffset) return { ...head, untilOffset: fromOffset }

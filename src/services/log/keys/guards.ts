@@ -16,7 +16,7 @@ const RECHECK_MS = 100
 export const CHECK_AGAIN = new SynodError('overloaded', 'A key changed while its condition was checked.')
 
 /** Lasts from before the lookup of a conditional append until its outcome. */
-export interface Guard {
+export interface ConditionGuard {
   readonly keys: readonly string[]
   /** An entry that was applied since the lookup began may have changed one of the keys. */
   isOutdated: boolean
@@ -26,18 +26,19 @@ type Queue = readonly Waiting<AppliedBatch>[]
 
 /** Lets a conditional append into the log only if nothing lies between its lookup and its slot that touches its keys. */
 export class ConditionGuards {
-  readonly #byBody = new Map<Uint8Array, Guard>()
-  readonly #byKey = new Map<string, Set<Guard>>()
+  readonly #byBody = new Map<Uint8Array, ConditionGuard>()
+  readonly #byKey = new Map<string, Set<ConditionGuard>>()
   /** An undecided entry is looked at in every turn until it is applied. */
   readonly #keysOfBodies = new WeakMap<Uint8Array, readonly string[]>()
   readonly #waiters = new Waiters<'applied'>()
 
   /** `body` is the object that will be proposed. Errors: 'overloaded'. */
-  open(body: Uint8Array, keys: readonly Buffer[]): Guard {
+  open(body: Uint8Array, keys: readonly Buffer[]): ConditionGuard {
     if (this.#byBody.size >= GUARDS_MAX) throw REFUSALS.full()
     const guard = { keys: keys.map(keyText), isOutdated: false }
     this.#byBody.set(body, guard)
-    for (const key of guard.keys) this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<Guard>()).add(guard))
+    for (const key of guard.keys)
+      this.#byKey.set(key, (this.#byKey.get(key) ?? new Set<ConditionGuard>()).add(guard))
     return guard
   }
 

@@ -10,7 +10,7 @@ import type { Partition } from '../replica/partition.ts'
 import { extend, fitsLog, isStale, newHead } from './generations.ts'
 import { KeyDatabase } from './key-database.ts'
 import { KeyIndex, type IndexHost } from './key-index.ts'
-import { putHead, type Head } from './rows.ts'
+import { putHead, type GenerationHead } from './rows.ts'
 
 /** New records wait this long for their rows, so that one write covers many. */
 const DELAY_MS = 20
@@ -26,8 +26,8 @@ const FLUSH_TIMEOUT_MS = 10_000
 interface Progress {
   readonly index: KeyIndex
   readonly epoch: number
-  readonly serving: Head
-  readonly next: Head | undefined
+  readonly serving: GenerationHead
+  readonly next: GenerationHead | undefined
   /** The log has records that these heads do not cover, and that did not arrive just now. */
   readonly isBehind: boolean
 }
@@ -127,7 +127,7 @@ export class Indexer implements IndexHost {
     }
   }
 
-  #takeStored({ partition: { group } }: KeyIndex): Head | undefined {
+  #takeStored({ partition: { group } }: KeyIndex): GenerationHead | undefined {
     const stored = this.database?.unclaimed.get(group)
     this.database?.unclaimed.delete(group)
     return stored
@@ -247,7 +247,7 @@ export class Indexer implements IndexHost {
       heads[at] = slot > head.slot ? { ...head, slot, chain } : head
     }
     const isBehind = heads.some((head) => head.untilOffset < untilOffset)
-    const [serving, next] = heads as [Head, Head?]
+    const [serving, next] = heads as [GenerationHead, GenerationHead?]
     const isReplaced = next !== undefined && next.untilOffset >= serving.untilOffset
     const after = isReplaced ? { serving: { ...next, isServing: true }, next: undefined } : { serving, next }
     for (const head of [after.serving, after.next]) if (head) rows.push(putHead(head))

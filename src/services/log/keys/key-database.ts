@@ -7,7 +7,7 @@ import {
 } from '../../../replication/storage/key-value.ts'
 import {
   HEAD_ROWS,
-  headKey,
+  generationKey,
   headOf,
   putHead,
   putKey,
@@ -16,7 +16,7 @@ import {
   WRITE_ROWS,
   writeKey,
   writeNumberOf,
-  type Head,
+  type GenerationHead,
 } from './rows.ts'
 
 /** Rows per step of a deletion or a verification. */
@@ -27,10 +27,10 @@ const COMPACTED_ROWS_MIN = 10_000
 /** The open database of all key indexes of a broker. After any error, the caller must destroy it. Writes must not overlap. */
 export class KeyDatabase {
   /** The generations that served when the broker stopped, by group, until a replica claims them. */
-  readonly unclaimed = new Map<number, Head>()
+  readonly unclaimed = new Map<number, GenerationHead>()
   readonly #rows: KeyValue
   /** Generations to delete, and the key from which their rows remain. */
-  readonly #garbage: { readonly head: Head; from?: Uint8Array }[] = []
+  readonly #garbage: { readonly head: GenerationHead; from?: Uint8Array }[] = []
   #lastWrite: number
   #lastGeneration = 0
 
@@ -46,7 +46,7 @@ export class KeyDatabase {
   static async open(files: DerivedDatabase): Promise<KeyDatabase> {
     const rows = await files.open()
     const writes = await rows.scan({ ...WRITE_ROWS, countMax: 2 })
-    const heads: Head[] = []
+    const heads: GenerationHead[] = []
     for await (const page of scanPages(rows, { ...HEAD_ROWS, countMax: PAGE_ROWS }))
       heads.push(...page.map(headOf))
     if (writes.length > 1 || (writes.length === 0 && heads.length > 0))
@@ -86,7 +86,7 @@ export class KeyDatabase {
   }
 
   /** No reader may use the generation from now on. */
-  drop(head: Head): void {
+  drop(head: GenerationHead): void {
     this.#garbage.push({ head })
   }
 
@@ -101,7 +101,7 @@ export class KeyDatabase {
     await this.write([
       ...page.map(({ key }) => ({ type: 'del', key }) as const),
       // A restart must not serve what is left.
-      isLast ? { type: 'del', key: headKey(head.generation) } : putHead({ ...head, isServing: false }),
+      isLast ? { type: 'del', key: generationKey(head.generation) } : putHead({ ...head, isServing: false }),
     ])
     if (!isLast) return void (first.from = page.at(-1)!.key)
     this.#garbage.shift()
@@ -109,7 +109,7 @@ export class KeyDatabase {
   }
 
   /** Checks one page of rows in each step. Throws if a row is damaged or missing, so stop it when the generation is dropped. */
-  async *verify({ generation, untilOffset, rowCount }: Head): AsyncGenerator<void, void> {
+  async *verify({ generation, untilOffset, rowCount }: GenerationHead): AsyncGenerator<void, void> {
     let count = 0
     for await (const page of scanPages(this.#rows, {
       ...rowsOfGeneration(generation),

@@ -13,7 +13,7 @@ import type { ScanTools } from '../scan/scan.ts'
 import { eachKey } from './batch-keys.ts'
 import type { KeyDatabase } from './key-database.ts'
 import { ConditionGuards } from './guards.ts'
-import { rowsOfKey, type Head } from './rows.ts'
+import { rowsOfKey, type GenerationHead } from './rows.ts'
 
 /** In the unit of `pace`. */
 const RECORD_COST = 32
@@ -54,9 +54,9 @@ export class KeyIndex implements PartitionKeys {
   readonly placement: KeyPlacement
   readonly guards: ConditionGuards
   /** The generation that readers use. Undefined until the indexer has loaded or begun one. */
-  serving: Head | undefined
+  serving: GenerationHead | undefined
   /** It replaces `serving` once it has caught up. */
-  next: Head | undefined
+  next: GenerationHead | undefined
   /** Counts the times that the generations were given up, so that the indexer notices it after a wait. */
   epoch = 0
   isStopped = false
@@ -109,7 +109,7 @@ export class KeyIndex implements PartitionKeys {
    * The offsets of a key's records in a generation, newest first. Some of these records may be gone. The result is valid only
    * if the generation still serves afterwards. Errors: 'overloaded', 'key-index-behind'.
    */
-  async seek({ generation }: Head, key: Buffer, seek: Seek): Promise<readonly number[]> {
+  async seek({ generation }: GenerationHead, key: Buffer, seek: Seek): Promise<readonly number[]> {
     const { fromOffset, untilOffset, countMax, isOldestFirst = false } = seek
     if (fromOffset >= untilOffset) return []
     const { database, diskReads } = this.#host

@@ -7,7 +7,7 @@ import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../r
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import { eachKey, keyText } from './batch-keys.ts'
 import type { KeyIndex } from './key-index.ts'
-import type { Head } from './rows.ts'
+import type { GenerationHead } from './rows.ts'
 
 /** How much of the log a lookup reads because the index does not cover it yet. */
 const UNCOVERED = { recordsMax: 20_000, bytesMax: 16 * 1024 * 1024 }
@@ -112,7 +112,7 @@ async function look<Result>(
 class View {
   readonly #index: KeyIndex
   readonly #holder: Holder | undefined
-  readonly #head: Head | undefined
+  readonly #head: GenerationHead | undefined
   readonly #logStart: number
   readonly #version: string
 

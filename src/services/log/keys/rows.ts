@@ -10,7 +10,7 @@ import type { KeyHash } from '../port/key-hash.ts'
  * | tag      | after the tag                                   | value  |
  * |----------|-------------------------------------------------|--------|
  * | 1 write  | number of the last write, 6 bytes               |        |
- * | 2 head   | generation u32                                  | `Head` |
+ * | 2 head   | generation u32                                  | `GenerationHead` |
  * | 3 record | generation u32, `KeyHash`, `OFFSET_MAX` - offset |        |
  */
 const TAG = { WRITE: 1, HEAD: 2, RECORD: 3 } as const
@@ -21,7 +21,7 @@ const HASH_AT = 5
 const OFFSET_AT = HASH_AT + 16
 
 /** Describes one generation: the rows that were built from one replica, in one pass over its log. */
-export interface Head {
+export interface GenerationHead {
   readonly generation: number
   readonly group: number
   readonly partitionCount: number
@@ -41,7 +41,7 @@ export interface Head {
 }
 
 const [encodeHead, decodeHead] = sealed(
-  struct<Head>({
+  struct<GenerationHead>({
     generation: u32,
     group: u32,
     partitionCount: u32,
@@ -69,16 +69,16 @@ export function writeNumberOf(row: Pair): number {
   return checkedKey(row).readUIntBE(1, NUMBER_BYTES)
 }
 
-export function headKey(generation: number): Buffer {
+export function generationKey(generation: number): Buffer {
   return generationKey(TAG.HEAD, generation, HASH_AT)
 }
 
-export function putHead(head: Head): WriteOperation {
-  const key = headKey(head.generation)
+export function putHead(head: GenerationHead): WriteOperation {
+  const key = generationKey(head.generation)
   return { type: 'put', key, value: encodeHead(key, head) }
 }
 
-export function headOf({ key, value }: Pair): Head {
+export function headOf({ key, value }: Pair): GenerationHead {
   const head = decodeHead(key, value)
   if (head === undefined) throw new Error('A head row has a wrong checksum.')
   return head

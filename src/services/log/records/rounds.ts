@@ -140,18 +140,16 @@ export class Rounds {
     this.#batches.set(batch.slot, batch)
   }
 
-  #activate({
-    round,
-    batchCount,
-    kind: _,
-    ...progress
-  }: Extract<CompactionStep, { kind: 'activate' }>): void {
+  #activate(step: Extract<CompactionStep, { kind: 'activate' }>): void {
+    const { round, batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs } = step
     const { unfinished, copiedAtOffset } = this.#state
     if (round !== unfinished.slot || batchCount !== this.#unfinished.length) return
     this.#forget(this.#survivors)
     this.#setSurvivors(this.#unfinished.splice(0))
     this.#state = {
-      ...progress,
+      compactedBelow,
+      tombstonesBelow,
+      tombstonesSinceMs,
       active: unfinished,
       unfinished: NO_ROUND,
       freeThrough: round,

@@ -163,10 +163,7 @@ export class CommittedRecords {
     })
   }
 
-  /**
-   * The batches from the one that covers a committed offset, with times that never fall. A batch of survivors covers the gaps in and
-   * after it, and has the time of its first record.
-   */
+  /** The batches from the one that covers a committed offset, with times that never fall. A survivor counts as a batch that covers the gap after it. */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const locations = await this.#retried(offset, async () =>
       offset < this.appendedFrom
@@ -177,27 +174,27 @@ export class CommittedRecords {
     return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
   }
 
-  #survivorLocations(offset: number, countMax: number): BatchLocation[] {
+  async #survivorLocations(offset: number, countMax: number): Promise<BatchLocation[]> {
     const { survivors, state } = this.#parts.machine.rounds
-    const { active } = state
-    if (survivors.length === 0)
+    const { below, lastAppendedAtMs } = state.active
+    const at = Math.max(0, firstIndex(survivors, ({ baseOffset }) => baseOffset > offset) - 1)
+    const covering = survivors[at]
+    if (covering === undefined)
       return [
-        {
-          slot: slot(active.slot),
-          baseOffset: 0,
-          recordCount: active.below,
-          appendedAtMs: active.lastAppendedAtMs,
-        },
+        { slot: slot(state.active.slot), baseOffset: 0, recordCount: below, appendedAtMs: lastAppendedAtMs },
       ]
-    const first = Math.max(0, firstIndex(survivors, ({ baseOffset }) => baseOffset > offset) - 1)
-    return survivors.slice(first, first + countMax).map((batch, index) => {
-      const baseOffset = first + index === 0 ? 0 : batch.baseOffset
-      const end = survivors[first + index + 1]?.baseOffset ?? active.below
+    const batch = await this.#survivorBatch(covering, {})
+    const first = Math.max(0, batch.indexAt(offset + 1) - 1)
+    return Array.from({ length: Math.min(countMax, batch.recordCount - first) }, (_, count) => {
+      const index = first + count
+      const baseOffset = at === 0 && index === 0 ? 0 : batch.offsetOf(index)
+      const end =
+        index + 1 < batch.recordCount ? batch.offsetOf(index + 1) : (survivors[at + 1]?.baseOffset ?? below)
       return {
-        slot: slot(batch.slot),
+        slot: slot(covering.slot),
         baseOffset,
         recordCount: end - baseOffset,
-        appendedAtMs: batch.appendedAtMs,
+        appendedAtMs: batch.appendedAtMsOf(index),
       }
     })
   }

@@ -31,7 +31,7 @@ const COST = { record: 48, filteredRecord: 256, filteredByte: 16, slice: 16 * 10
 const STEPS_PER_BYTE = 128
 
 /** The state of one scan: where it is, what it has found, and what it has spent. Its caller supplies the batches. */
-export class Scan {
+export class RecordScan {
   readonly matcher: Matcher | undefined
   readonly isBackward: boolean
   /** All records between the start and this position have been looked at. */

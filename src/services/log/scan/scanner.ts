@@ -6,7 +6,7 @@ import type { CommittedBatch } from '../port/record.ts'
 import { selectedKeys } from '../port/selection.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { KeyOffsets } from './key-offsets.ts'
-import { Scan, type ScanRequest, type ScanTools } from './scan.ts'
+import { RecordScan, type ScanRequest, type ScanTools } from './scan.ts'
 
 /** The size of each plain read. */
 export const SCAN_STEP = { recordsMax: 10_000, bytesMax: 256 * 1024 }
@@ -37,7 +37,7 @@ export class Scanner {
   scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
     return this.queue.run(request.holder ?? OWN_WORK, async () => {
       const { highWatermark, isCurrent } = partition
-      const scan = new Scan(request, this.#tools)
+      const scan = new RecordScan(request, this.#tools)
       const walk = new Walk(scan, partition, request, this.#index)
       await (scan.isBackward ? walk.backward() : walk.forward(highWatermark))
       const read = { ...scan.result(), logStart: partition.logStart, highWatermark }
@@ -48,14 +48,14 @@ export class Scanner {
 
 /** Chooses which records a scan looks at, and reads them. */
 class Walk {
-  readonly #scan: Scan
+  readonly #scan: RecordScan
   readonly #partition: Partition
   readonly #request: ScanRequest
   readonly #index: KeyOffsets | undefined
   /** The batch of the latest candidate. */
   #batch: CommittedBatch | undefined
 
-  constructor(scan: Scan, partition: Partition, request: ScanRequest, index: KeyOffsets | undefined) {
+  constructor(scan: RecordScan, partition: Partition, request: ScanRequest, index: KeyOffsets | undefined) {
     this.#scan = scan
     this.#partition = partition
     this.#request = request

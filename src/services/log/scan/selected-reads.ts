@@ -4,7 +4,7 @@ import type { Timers } from '../../../base/time/clock.ts'
 import type { Freshness, ReadRequest, ReadResult } from '../port/log.ts'
 import { matcherOf, SCAN_LIMITS, type Selection } from '../port/selection.ts'
 import { KEY_LINGER_MS, KeyWatch, type KeyReader, type WatchCommons } from './key-watch.ts'
-import { Scan, type ScanRequest, type ScanTools } from './scan.ts'
+import { RecordScan, type ScanRequest, type ScanTools } from './scan.ts'
 import { SCAN_STEP } from './scanner.ts'
 
 interface Parts extends ScanTools {
@@ -130,7 +130,7 @@ class SelectedRead {
       ...SCAN_STEP,
       ...wait,
     })
-    const scan = new Scan(this.#rest(), this.#owner.parts)
+    const scan = new RecordScan(this.#rest(), this.#owner.parts)
     await scan.cover(read.batches, this.#within(read.nextOffset))
     return { ...read, ...scan.result() }
   }
@@ -168,7 +168,7 @@ class SelectedRead {
         throw error
       })
     if (offsets.length === 0) return { ...read, batches: [] }
-    const scan = new Scan(this.#rest(), this.#owner.parts)
+    const scan = new RecordScan(this.#rest(), this.#owner.parts)
     const goal = this.#within(read.nextOffset)
     let at = 0
     for (const offset of offsets) {
