@@ -120,34 +120,37 @@ test('synod group, on single records', async (t) => {
     assert.match(await run(`show ${name} g`), /dead-letter topic \S+ does not exist/)
   })
 
-  await t.test('redrive does not bring back the old value of a key, unless it learns to', async () => {
-    const dead = await scene([0])
-    const { name, topic, group, fetch, produce } = await scene([0], PARKING_QUEUE)
-    await api
-      .patch(topic)
-      .send({ config: { keyIndex: true } })
-      .expect(200)
-    await api
-      .patch(group)
-      .send({ config: { deadLetterTopic: dead.name } })
-      .expect(200)
-    const failAll = async () => {
-      await fetch(`wait=0&reason=no&failed=${(await fetch()).delivery}`)
-      await eventually(() => api.get(group).expect(({ body }) => assert.equal(body.open, 0)))
-    }
-    await produce({ key: 'ada', text: 'old' }, { key: 'bob', text: 'same' })
-    await failAll()
-    await produce({ key: 'ada', text: 'new' })
-    await assert.rejects(run(`redrive ${name} g`), { exitCode: 1, hint: /--outdated skip/ })
-    await run(`redrive ${name} g --outdated skip`)
-    const texts = async () =>
-      pluck((await api.get(`${topic}/records?from=earliest`)).body.records as { text: string }[], 'text')
-    assert.deepEqual(await texts(), ['old', 'same', 'new', 'same'])
-    await failAll()
-    await produce({ key: 'ada', text: 'newest' })
-    await run(`redrive ${name} g --outdated copy`)
-    await api.get(`${topic}/keys/ada`).expect(200, 'new')
-  })
+  await t.test(
+    'redrive does not bring back the old value of a key, unless the operator asks for that',
+    async () => {
+      const dead = await scene([0])
+      const { name, topic, group, fetch, produce } = await scene([0], PARKING_QUEUE)
+      await api
+        .patch(topic)
+        .send({ config: { keyIndex: true } })
+        .expect(200)
+      await api
+        .patch(group)
+        .send({ config: { deadLetterTopic: dead.name } })
+        .expect(200)
+      const failAll = async () => {
+        await fetch(`wait=0&reason=no&failed=${(await fetch()).delivery}`)
+        await eventually(() => api.get(group).expect(({ body }) => assert.equal(body.open, 0)))
+      }
+      await produce({ key: 'ada', text: 'old' }, { key: 'bob', text: 'same' })
+      await failAll()
+      await produce({ key: 'ada', text: 'new' })
+      await assert.rejects(run(`redrive ${name} g`), { exitCode: 1, hint: /--outdated skip/ })
+      await run(`redrive ${name} g --outdated skip`)
+      const texts = async () =>
+        pluck((await api.get(`${topic}/records?from=earliest`)).body.records as { text: string }[], 'text')
+      assert.deepEqual(await texts(), ['old', 'same', 'new', 'same'])
+      await failAll()
+      await produce({ key: 'ada', text: 'newest' })
+      await run(`redrive ${name} g --outdated copy`)
+      await api.get(`${topic}/keys/ada`).expect(200, 'new')
+    },
+  )
 
   await t.test('doctor does not call groups fine that it could not check', async () => {
     const incomplete = { items: [], totals: { groups: 0, problems: 0, warnings: 0 }, incomplete: true }

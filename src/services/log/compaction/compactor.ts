@@ -11,7 +11,7 @@ import { liesAhead, Round, type Erasure, type RoundParts } from './round.ts'
 const GROWTH_BYTES_MIN = 1024 * 1024
 const PAUSE_MS = { min: 500, max: 300_000 }
 /** Trims that follow each other within this time share the round that frees their survivors. */
-export const TRIMMED_SURVIVORS_MS = 60_000
+const TRIMMED_SURVIVORS_MS = 60_000
 /** Erasures that wait or have ended. An ended one is forgotten first, and then runs again if it is asked for. */
 const ERASURES_MAX = 64
 

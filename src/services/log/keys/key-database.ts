@@ -7,7 +7,7 @@ import {
 } from '../../../replication/storage/key-value.ts'
 import {
   HEAD_ROWS,
-  generationKey,
+  headRowKey,
   headOf,
   putHead,
   putKey,
@@ -101,7 +101,7 @@ export class KeyDatabase {
     await this.write([
       ...page.map(({ key }) => ({ type: 'del', key }) as const),
       // A restart must not serve what is left.
-      isLast ? { type: 'del', key: generationKey(head.generation) } : putHead({ ...head, isServing: false }),
+      isLast ? { type: 'del', key: headRowKey(head.generation) } : putHead({ ...head, isServing: false }),
     ])
     if (!isLast) return void (first.from = page.at(-1)!.key)
     this.#garbage.shift()

@@ -69,12 +69,12 @@ export function writeNumberOf(row: Pair): number {
   return checkedKey(row).readUIntBE(1, NUMBER_BYTES)
 }
 
-export function generationKey(generation: number): Buffer {
+export function headRowKey(generation: number): Buffer {
   return generationKey(TAG.HEAD, generation, HASH_AT)
 }
 
 export function putHead(head: GenerationHead): WriteOperation {
-  const key = generationKey(head.generation)
+  const key = headRowKey(head.generation)
   return { type: 'put', key, value: encodeHead(key, head) }
 }
 
