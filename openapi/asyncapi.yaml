@@ -1347,6 +1347,12 @@ components:
           maximum: 9007199254740991
           description: The number of keys that are erased.
           format: int64
+        recordCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: At least this many records of these keys were erased. A change of leader can make it too low.
+          format: int64
         stepsDone:
           type: integer
           minimum: 0

@@ -2159,6 +2159,12 @@ components:
           maximum: 9007199254740991
           description: The number of keys that are erased.
           format: int64
+        recordCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: At least this many records of these keys were erased. A change of leader can make it too low.
+          format: int64
         stepsDone:
           type: integer
           minimum: 0
@@ -9935,7 +9941,7 @@ paths:
       tags:
         - topics
       summary: Erase the records of some keys from all disks
-      description: Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+      description: Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted

@@ -90,7 +90,15 @@ function subjectText({ topic, partition, replicas, broker, keyCount }: Operation
 function operationText(operation: Operation): string {
   const { id, kind, state, stepsDone, stepsTotal, problem } = operation
   const reason = problem === undefined ? '' : `: ${problem}`
-  return `${id} (${kind}, ${subjectText(operation)}) is ${state}, ${stepsDone} of ${stepsTotal} steps${reason}`
+  return `${id} (${kind}, ${subjectText(operation)}) is ${state}, ${stepsDone} of ${stepsTotal} steps${reason}${erasedText(operation)}`
+}
+
+/** The count is a lower bound, so zero does not prove that there was no such record. */
+function erasedText({ state, keyCount = 0, recordCount }: Operation): string {
+  if (state !== 'done' || keyCount === 0 || recordCount === undefined) return ''
+  return recordCount > 0
+    ? `\nIt erased at least ${countText(recordCount, 'record')}.`
+    : `\nIt counted no erased record. Check the spelling of the ${keyCount === 1 ? 'key' : 'keys'}. A change of leader can also lose the count.`
 }
 
 /**

@@ -24,7 +24,7 @@ import type { Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
 import { recordUnavailable, type BatchSource, type ReadLimits } from './batches/batch-source.ts'
 import type { CommittedBatch } from './port/record.ts'
-import type { Erasure } from './compaction/round.ts'
+import type { Erased, Erasure } from './compaction/round.ts'
 import { Partition } from './replica/partition.ts'
 import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { scanFieldsOf } from './scan/scan.ts'
@@ -210,10 +210,10 @@ export class PartitionLog implements Log {
 
   /**
    * Asks the leader to erase keys, and returns undefined while it works on that: call it again, also because a new leader starts over.
-   * The result is a slot. A replica holds none of the erased records, and none that were trimmed before, once its log begins after that
+   * The result has a slot. A replica holds none of the erased records, and none that were trimmed before, once its log begins after that
    * slot, which happens by itself. It needs feature level 3.
    */
-  async erase(topic: Topic, partition: number, erasure: Erasure): Promise<number | undefined> {
+  async erase(topic: Topic, partition: number, erasure: Erasure): Promise<Erased | undefined> {
     return (await this.atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined
   }
 

@@ -18,7 +18,7 @@ import { batchBody, committedBatch } from './records/committed-batch.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
-import type { Erasure } from './compaction/round.ts'
+import type { Erased, Erasure } from './compaction/round.ts'
 import { Partition } from './replica/partition.ts'
 import type { ScanRequest } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
@@ -128,7 +128,7 @@ export function defineRecordCalls(
     erase: calls.define({
       name: 'erase',
       request: jsonCodec<Erasure>(),
-      reply: jsonCodec<number | null>(),
+      reply: jsonCodec<Erased | null>(),
       effect: () => 'idempotent',
       run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),

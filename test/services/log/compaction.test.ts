@@ -56,7 +56,7 @@ async function erase(cluster: TestCluster, topic: Topic, key: string, beforeOffs
     keyHashes: [keyHash(cluster.broker(leader).store.identity.clusterId, key)],
     beforeOffset,
   }
-  const slot = await cluster.until(
+  const { slot } = await cluster.until(
     () => partitionOn(cluster, leader, topic).erase(erasure) ?? assert.fail('It runs.'),
   )
   await cluster.until(() => {

@@ -1011,7 +1011,7 @@ export interface paths {
         put?: never;
         /**
          * Erase the records of some keys from all disks
-         * @description Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+         * @description Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
          */
         post: operations["eraseRecords"];
         delete?: never;
@@ -2630,6 +2630,11 @@ export interface components {
              * @description The number of keys that are erased.
              */
             keyCount?: number;
+            /**
+             * Format: int64
+             * @description At least this many records of these keys were erased. A change of leader can make it too low.
+             */
+            recordCount?: number;
             /**
              * Format: int64
              * @description The number of completed steps.

@@ -120,6 +120,9 @@ export const operationSchema = z
     ).optional(),
     store: z.string().optional().describe('The store that replaces the lost store, or that ran a recovery.'),
     keyCount: count('The number of keys that are erased.').optional(),
+    recordCount: count(
+      'At least this many records of these keys were erased. A change of leader can make it too low.',
+    ).optional(),
     stepsDone: count('The number of completed steps.'),
     stepsTotal: count('The total number of steps: partitions, brokers, or the phases of a move.'),
     startedAt: time('When the operation was requested.'),
@@ -152,7 +155,8 @@ export function operationJson(operation: Operation): z.infer<typeof operationSch
 function subjectJson(subject: Operation['subject']): Partial<z.infer<typeof operationSchema>> {
   if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
     return { broker: String(subject.broker), store: subject.store }
-  if (subject.kind === 'erase') return { topic: subject.topic, keyCount: subject.keyCount }
+  if (subject.kind === 'erase')
+    return { topic: subject.topic, keyCount: subject.keyCount, recordCount: subject.recordCount ?? 0 }
   if (subject.kind !== 'move-replicas') return 'broker' in subject ? { broker: String(subject.broker) } : {}
   const { topic, partition, target } = subject
   return { topic, partition, replicas: target.map(String) }

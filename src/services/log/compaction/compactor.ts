@@ -5,7 +5,7 @@ import { isCompacted } from '../../../base/topic-settings.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { ageLimit } from '../retention/retention.ts'
-import { liesAhead, Round, type Erasure, type RoundParts } from './round.ts'
+import { liesAhead, Round, type Erased, type Erasure, type RoundParts } from './round.ts'
 
 /** A smaller log is not worth a round for its size. */
 const GROWTH_BYTES_MIN = 1024 * 1024
@@ -25,8 +25,7 @@ interface Parts extends RoundParts {
 export class Compactor {
   readonly #parts: Parts
   readonly #waiting = new Map<string, Erasure>()
-  /** The slot through which replicas must drop their entries, for each erasure that has ended. */
-  readonly #ended = new Map<string, number>()
+  readonly #ended = new Map<string, Erased>()
   #isRunning = false
   #pauseMs = PAUSE_MS.min
   #restsUntilMs = 0
@@ -43,7 +42,7 @@ export class Compactor {
   }
 
   /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', also while its rounds fail. */
-  erase(erasure: Erasure): number | undefined {
+  erase(erasure: Erasure): Erased | undefined {
     const ended = this.#ended.get(erasure.id)
     if (ended !== undefined) return ended
     if (this.#waiting.has(erasure.id)) {
@@ -150,10 +149,11 @@ export class Compactor {
     this.#failure = undefined
     return turns.run(async () => {
       const startedAtMs = clock.nowMs()
-      await new Round(this.#parts, erasures).run(isOnlyErasing)
+      const round = new Round(this.#parts, erasures)
+      await round.run(isOnlyErasing)
       for (const { id } of erasures) {
         this.#waiting.delete(id)
-        this.#ended.set(id, machine.rounds.state.freeThrough)
+        this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
       }
       for (const id of [...this.#ended.keys()].slice(0, -ERASURES_MAX)) this.#ended.delete(id)
       // Whatever its settings are, a partition then takes at most half of the time.

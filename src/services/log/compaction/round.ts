@@ -44,6 +44,14 @@ export interface Erasure {
   readonly beforeOffset: number
 }
 
+/** The result of an erasure in one partition. */
+export interface Erased {
+  /** Replicas must drop their entries through this slot. */
+  readonly slot: number
+  /** The records that this leader has removed for it. An earlier leader may have removed more. */
+  readonly recordCount: number
+}
+
 /** The replica that a round works on. */
 export interface RoundParts {
   readonly replica: Replica<AppliedBatch>
@@ -68,12 +76,19 @@ export class Round {
   readonly #config: TopicConfig
   /** For each erased key, the offset from which its records stay. */
   readonly #erased = new Map<KeyHash, number>()
+  readonly #tallies: readonly { id: string; keys: Set<KeyHash>; beforeOffset: number; count: number }[]
   readonly #latest = new LatestOffsets()
 
   constructor(parts: RoundParts, erasures: readonly Erasure[]) {
     this.#parts = parts
     this.#ballot = parts.replica.paxos.ballot
     this.#config = parts.config()
+    this.#tallies = erasures.map(({ id, keyHashes, beforeOffset }) => ({
+      id,
+      keys: new Set(keyHashes),
+      beforeOffset,
+      count: 0,
+    }))
     for (const { keyHashes, beforeOffset } of erasures)
       for (const hash of keyHashes)
         this.#erased.set(hash, Math.max(beforeOffset, this.#erased.get(hash) ?? 0))
@@ -98,6 +113,11 @@ export class Round {
     if (unfinished.slot !== round) throw overtaken()
     await this.#propose({ kind: 'activate', round, ...(await this.#copySurvivors(round, unfinished.below)) })
     if (machine.rounds.state.active.slot !== round) throw overtaken()
+  }
+
+  /** How many records `run` has removed for one of its erasures. */
+  erasedCount(id: string): number {
+    return this.#tallies.find((each) => each.id === id)!.count
   }
 
   async #copySurvivors(round: number, below: number) {
@@ -156,13 +176,15 @@ export class Round {
     return below
   }
 
-  /** A record without a key dates from before the topic was compacted. Nothing replaces it. */
+  /** A record without a key dates from before the topic was compacted. Nothing replaces it. Counts the erased records. */
   #survives({ offset, bytes }: EncodedRecord, tombstonesExpiredBelow: number): boolean {
     const key = keyOfRecord(bytes)
     if (key === undefined) return true
     if (offset < tombstonesExpiredBelow && isTombstoneRecord(bytes)) return false
     const hash = this.#hashOf(key)
-    return offset >= Math.max(this.#latest.get(hash) ?? 0, this.#erased.get(hash) ?? 0)
+    if (offset >= (this.#erased.get(hash) ?? 0)) return offset >= (this.#latest.get(hash) ?? 0)
+    for (const tally of this.#tallies) if (offset < tally.beforeOffset && tally.keys.has(hash)) tally.count++
+    return false
   }
 
   /** The records from `from` up to `below` that are not trimmed. */

@@ -25,7 +25,7 @@ import type { BatchSource, ReplicaBatches } from '../batches/batch-source.ts'
 import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Compactor } from '../compaction/compactor.ts'
-import type { Erasure } from '../compaction/round.ts'
+import type { Erased, Erasure } from '../compaction/round.ts'
 import { isCompactionStep } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
 import { Trimming } from '../retention/trimming.ts'
@@ -258,7 +258,7 @@ export class Partition implements HostedGroup {
   }
 
   /** Leader only. See `PartitionLog.erase`. */
-  erase(erasure: Erasure): number | undefined {
+  erase(erasure: Erasure): Erased | undefined {
     return this.#compactor.erase(erasure)
   }
 

@@ -39,6 +39,8 @@ export class ErasureRun {
   readonly #erasure: ErasureScope
   /** The slot of each finished round. It counts only in that configuration, because an unsafe recovery may undo the round. */
   readonly #rounds = new Map<GroupId, { readonly slot: number; readonly configuration: number }>()
+  /** The highest count of erased records that a leader of each partition has given. */
+  readonly #recordCounts = new Map<GroupId, number>()
   /** The purge that the brokers are asked for, and the brokers that had dropped the entries before it. */
   #purge: { readonly name: string; readonly brokers: string } | undefined
   #obstacle: { readonly text: string | undefined; readonly sinceMs: number } = { text: undefined, sinceMs: 0 }
@@ -58,7 +60,10 @@ export class ErasureRun {
       obstacle,
       isDone,
     } = (await this.#runRounds(budget)) ?? (await this.#checkDisks())
-    if (isDone === true) return this.#end()
+    const recordCount = [...this.#recordCounts.values()].reduce((sum, count) => sum + count, 0)
+    const { subject } = operation
+    const hasCounted = subject.kind === 'erase' && recordCount > (subject.recordCount ?? 0)
+    if (isDone === true && !hasCounted) return this.#end()
     const nowMs = clock.nowMs()
     if (obstacle !== this.#obstacle.text) this.#obstacle = { text: obstacle, sinceMs: nowMs }
     const isLasting = obstacle !== undefined && nowMs - this.#obstacle.sinceMs >= PATIENCE_MS
@@ -66,8 +71,14 @@ export class ErasureRun {
     if (isLasting && done <= operation.stepsDone) this.#dueMs = nowMs + PATIENCE_MS / 2
     const problem = isLasting ? `The operation is waiting. ${obstacle}`.slice(0, 1_000) : undefined
     const stepsDone = Math.min(done, operation.stepsTotal - 1)
-    if (stepsDone !== operation.stepsDone || problem !== operation.problem)
-      await metadataGroup.submit({ kind: 'reportErasure', operation: this.#id, stepsDone, problem })
+    if (hasCounted || stepsDone !== operation.stepsDone || problem !== operation.problem)
+      await metadataGroup.submit({
+        kind: 'reportErasure',
+        operation: this.#id,
+        stepsDone,
+        recordCount,
+        problem,
+      })
   }
 
   /** Has the leaders rewrite their partitions without the keys and the trimmed records. Undefined when all have. */
@@ -86,9 +97,12 @@ export class ErasureRun {
     const polls = polled.map(
       async ({ topic, placement: { partition, group, configuration, replicas }, beforeOffset }) => {
         try {
-          const slot = await log.erase(topic, partition, { id: this.#id, keyHashes, beforeOffset })
-          if (slot !== undefined) this.#rounds.set(group, { slot, configuration })
-          const full = slot === undefined ? replicas.find(peers.isFull) : undefined
+          const erased = await log.erase(topic, partition, { id: this.#id, keyHashes, beforeOffset })
+          if (erased !== undefined) {
+            this.#rounds.set(group, { slot: erased.slot, configuration })
+            this.#recordCounts.set(group, Math.max(erased.recordCount, this.#recordCounts.get(group) ?? 0))
+          }
+          const full = erased === undefined ? replicas.find(peers.isFull) : undefined
           return (
             full && `The disk of broker ${full} is nearly full, and a rewrite needs room. Free some space.`
           )

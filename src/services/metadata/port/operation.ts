@@ -68,7 +68,13 @@ export type OperationSubject =
   /** Spreads replicas and preferred leaders evenly over the brokers. */
   | { readonly kind: 'rebalance' }
   /** Removes the records of some keys, and those that were trimmed or deleted, from all disks. */
-  | { readonly kind: 'erase'; readonly topic: string; readonly keyCount: number }
+  | {
+      readonly kind: 'erase'
+      readonly topic: string
+      readonly keyCount: number
+      /** A lower bound of the erased records: a leader that fails takes its count with it. */
+      readonly recordCount?: number
+    }
 
 /** One change that a rebalance would make. The first broker of each list is the preferred leader. */
 export interface PlannedMove {

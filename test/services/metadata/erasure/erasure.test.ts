@@ -67,7 +67,7 @@ test('an erasure spares later records of the key, and the metadata forgets its h
   const operation = await erase('ada')
   assert.ok(hasHash())
   await store('ada', 'later')
-  await done(operation)
+  assert.deepEqual((await done(operation)).subject, { ...operation.subject, recordCount: 1 })
   assert.deepEqual([await holding(ADDRESS), hasHash()], [[], false])
   for (const id of cluster.ids)
     assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'last', 'later'])

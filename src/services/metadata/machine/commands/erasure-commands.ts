@@ -51,11 +51,19 @@ const startErasure = defineCommand({
 const reportErasure = defineCommand({
   kind: 'reportErasure',
   level: ERASURE_LEVEL,
-  fields: { operation: FIELD.operation, stepsDone: FIELD.whole, problem: z.string().max(1_000).optional() },
-  apply({ operation: id, stepsDone, problem }, { operations }) {
+  fields: {
+    operation: FIELD.operation,
+    stepsDone: FIELD.whole,
+    recordCount: FIELD.whole,
+    problem: z.string().max(1_000).optional(),
+  },
+  apply({ operation: id, stepsDone, recordCount, problem }, { operations }) {
     const entry = operations.get(id)
-    if (entry?.erasure === undefined) return IGNORED
-    operations.put({ ...entry, operation: { ...entry.operation, stepsDone, problem } })
+    if (entry?.erasure === undefined || entry.operation.subject.kind !== 'erase') return IGNORED
+    const before = entry.operation.subject
+    // A new controller counts from zero.
+    const subject = { ...before, recordCount: Math.max(recordCount, before.recordCount ?? 0) }
+    operations.put({ ...entry, operation: { ...entry.operation, subject, stepsDone, problem } })
     return doneWith({})
   },
 })
