@@ -43,7 +43,13 @@ export function createApp(endpoints: readonly Endpoint[], bodies: BodyReader): A
   }
   for (const [path, methods] of methodsByPath) app.all(path, otherMethods(methods))
   app.notFound((c) => {
-    throw new SynodError('not-found', `There is nothing at '${c.env.path.slice(0, 300)}'.`)
+    const { path } = c.env
+    const isKey = /^\/v1\/topics\/[^/]+\/keys\/.*\//.test(path)
+    throw new SynodError(
+      'not-found',
+      `There is nothing at '${path.slice(0, 300)}'.`,
+      isKey ? { hint: 'In a key, write / as %2F.' } : {},
+    )
   })
   // The dispatcher reports all errors, because produce requests bypass the app.
   app.onError((error) => {

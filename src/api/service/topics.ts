@@ -10,8 +10,11 @@ import { hintUrl, type Caller } from './caller.ts'
 /** Groups are named like topics. Errors: 'invalid-parameter'. */
 export function checkName(kind: 'topic' | 'group', name: string): void {
   if (TOPIC_NAME.test(name)) return
+  const isPattern = kind === 'topic' && name.endsWith('*')
   throw new SynodError('invalid-parameter', `'${name.slice(0, 260)}' is not a valid ${kind} name.`, {
-    hint: TOPIC_NAME_HINT,
+    hint: isPattern
+      ? 'A URL names one topic. To follow a pattern, use `synod tail`, a client library or a session.'
+      : TOPIC_NAME_HINT,
   })
 }
 
@@ -60,10 +63,11 @@ function createTopic(caller: Caller, name: string): Promise<Topic> {
 }
 
 /** The hint suggests a similar name that the caller may see, and the command that creates the topic. */
-export function topicNotFound(caller: Caller, name: string): SynodError {
+export function topicNotFound(caller: Caller, name: string, config?: object): SynodError {
   const { ports, principal } = caller
   const near = ports.topics.suggest(name, (topic) => permits(principal.grants, 'see-topic', { topic }))
-  const create = `curl -X PUT ${hintUrl(caller)}/v1/topics/${name}`
+  const body = config === undefined ? '' : ` -d '${JSON.stringify({ config })}'`
+  const create = `curl -X PUT ${hintUrl(caller)}/v1/topics/${name}${body}`
   return new SynodError('topic-not-found', `There is no topic '${name}'.`, {
     hint:
       near === undefined ? `Create it: ${create}` : `Did you mean '${near}'? If not, create it: ${create}`,

@@ -1,5 +1,11 @@
 import { RESERVED_TOPIC_PREFIX } from '../../base/topic.ts'
-import { ENCODED_BYTE, includesKeys, KEY_PATTERN_BYTES_MAX, type KeyPattern } from './key-patterns.ts'
+import {
+  ENCODED_BYTE,
+  includesKeys,
+  KEY_PATTERN_BYTES_MAX,
+  patternOfKey,
+  type KeyPattern,
+} from './key-patterns.ts'
 
 /** These rights apply to the names that a pattern covers: `join` to consumer groups, the others to topics. */
 export const NAMED_RIGHTS = ['read', 'produce', 'manage', 'join'] as const
@@ -32,6 +38,13 @@ export const GRANT_HINT =
   'A grant is admin, operate, observe, or one of read, produce, manage and join with a name or a prefix, ' +
   'such as read:orders or produce:orders-*. For some record keys only, write read:orders/ada or produce:orders/eu.*, ' +
   'with every byte of the key as %XX in capitals, except letters, digits and ._~-, which stay as they are.'
+
+/** The grant that this text would be if its key were percent-encoded. Undefined if it has another mistake. */
+export function withEncodedKey(text: string): Grant | undefined {
+  const [, start, key = '', wildcard] = /^([^/]+\/)([^%]+?)(\*?)$/.exec(text) ?? []
+  const grant = `${start}${patternOfKey(key)}${wildcard}`
+  return GRANT.test(grant) ? grant : undefined
+}
 
 export function isKeyGrant(grant: Grant): boolean {
   return grant.includes('/')

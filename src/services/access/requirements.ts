@@ -94,10 +94,11 @@ export class Refusal extends SynodError {
 
   constructor(principal: Principal, missing: readonly Grant[], hint?: string) {
     const grants = `the grant${missing.length === 1 ? '' : 's'} ${missing.join(' and ')}`
+    const who = `${isNarrowedToken(principal) ? 'this token of ' : ''}'${principal.name}'`
     const [code, detail] =
       principal.id === ANONYMOUS
         ? (['unauthenticated', 'The request needs credentials, but has none.'] as const)
-        : (['forbidden', `The request needs ${grants}, which '${principal.name}' does not have.`] as const)
+        : (['forbidden', `The request needs ${grants}, which ${who} does not have.`] as const)
     super(code, detail, {
       hint: hint ?? principal.whyClosed ?? rulesHint(principal),
       facts: { scope: missing.join(' ') },
@@ -111,8 +112,15 @@ export function refusal(principal: Principal, missing: readonly Grant[]): SynodE
   return new Refusal(principal, missing)
 }
 
+function isNarrowedToken({ identity }: Principal): boolean {
+  return identity.kind === 'token' && identity.grants !== undefined
+}
+
 /** The usual hint is about keys. */
-function rulesHint({ issuer, grants }: Principal): string | undefined {
+function rulesHint(principal: Principal): string | undefined {
+  const { issuer, grants } = principal
+  if (isNarrowedToken(principal))
+    return 'A token has only the grants that it was created with. Create another one, from a key that has the grant.'
   if (issuer === undefined) return undefined
   const what = grants.length === 0 ? 'any grant' : 'this'
   return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: synod issuer show ${issuer.name}`

@@ -45,6 +45,21 @@ export function appendOptionsOf(
   return { acks, idempotency: idempotencyOf(request, headers), expectedOffset: headers['expected-offset'] }
 }
 
+/** For a produce, which has no ETag. If it ignored a condition, it would overwrite what the writer wants to protect. */
+export function plainOptionsOf(
+  request: ApiRequest,
+  headers: IdempotencyHeaders,
+  acks?: AppendOptions['acks'],
+): AppendOptions {
+  const sent = request.incoming.headers
+  if (sent['if-match'] === undefined && sent['if-none-match'] === undefined)
+    return appendOptionsOf(request, headers, acks)
+  throw invalid(
+    'A produce takes neither If-Match nor If-None-Match.',
+    'Send the condition with PUT /v1/topics/{topic}/keys/{key}, or as `expectedKeyOffset` of a record in a batch.',
+  )
+}
+
 function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempotency | undefined {
   const { 'idempotency-key': key, 'producer-id': id, 'producer-epoch': epoch, 'producer-seq': seq } = headers
   const gaps = headers['producer-gaps'] === true

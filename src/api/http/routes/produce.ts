@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
 import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
-import { appendOptionsOf, idempotencyHeaders } from '../api/append-options.ts'
+import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
 import { booleanParameter, integerParameter, redirect, topicParams } from '../api/parameters.ts'
 import {
@@ -138,7 +138,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
         const draft = draftFromRequest(request, query, headers['record-timestamp'])
-        const options = appendOptionsOf(request, headers, query.acks)
+        const options = plainOptionsOf(request, headers, query.acks)
         const found = write.findTopic()
         const topic = found instanceof Promise ? await found : found
         const plan = planAppend(request, topic, { draft, partition: query.partition }, options)
@@ -179,7 +179,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
-        const options = appendOptionsOf(request, headers, query.acks)
+        const options = plainOptionsOf(request, headers, query.acks)
         const records = parseBatch(request.body)
         const found = write.findTopic()
         const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
@@ -245,7 +245,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       // The route leaves Producer-Gaps out, but a request that has it must not be taken for one without.
       const gaps = c.env.incoming.headers['producer-gaps']
       const headers = { ...c.req.valid('header'), 'producer-gaps': gaps !== undefined && gaps !== 'false' }
-      const options = appendOptionsOf(c.env, headers, query.acks)
+      const options = plainOptionsOf(c.env, headers, query.acks)
       await serveIngest(c.env, c.req.valid('param').topic, options, query)
       return ALREADY_SENT
     },

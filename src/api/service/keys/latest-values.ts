@@ -7,7 +7,7 @@ import type { StoredRecord, TextOrBytes } from '../../../services/log/port/recor
 import type { Caller, Need } from '../caller.ts'
 import { partitionOfKey } from '../produce/plan.ts'
 import type { FreshnessOf } from '../read/start.ts'
-import { findTopic } from '../topics.ts'
+import { checkName, findTopic, topicNotFound } from '../topics.ts'
 
 export interface LatestValue {
   readonly topic: Topic
@@ -17,7 +17,9 @@ export interface LatestValue {
 
 /** For a caller that has been authorized. Errors: 'key-index-required', and those of `findTopic`. */
 export async function findIndexedTopic(caller: Caller, name: string): Promise<Topic> {
-  const known = await findTopic(caller, name)
+  checkName('topic', name)
+  const known = await caller.ports.topics.find(name)
+  if (known === undefined) throw topicNotFound(caller, name, { keyIndex: true })
   if (hasKeyIndex(known.config)) return known
   // Another broker may have just turned it on.
   const topic = await findTopic(caller, name, { linearizable: true })

@@ -54,6 +54,28 @@ test('latest values over HTTP', async (t) => {
     await refused('key-not-found', 'GET', `${path}/keys/ada`)
   })
 
+  await t.test('a produce rejects a condition, and a slash in a key gets a hint', async () => {
+    const { path, get } = await topicOf(gateway, 'unguarded')
+    const bodies = {
+      'records?key=ada': '1',
+      batches: '{"records":[{"key":"ada","text":"x"}]}',
+      ingest: '{"key":"ada","text":"x"}\n',
+    }
+    for (const [end, body] of Object.entries(bodies))
+      for (const name of ['If-Match', 'If-None-Match']) {
+        const { status, text } = await call('POST', `${path}/${end}`, {
+          body,
+          headers: {
+            [name]: '*',
+            'Content-Type': end === 'ingest' ? 'application/x-ndjson' : 'application/json',
+          },
+        })
+        assert.deepEqual([status, text.includes('/keys/{key}')], [400, true], `${end} ${name}`)
+      }
+    assert.equal((await get('ada')).status, 404)
+    assert.match((await get('eu/ada')).text, /write \/ as %2F/)
+  })
+
   await t.test('a conditional write that loses gets the current ETag, and stores nothing', async () => {
     const { get, put, remove } = await topicOf(gateway, 'guarded')
     const absent = await put('ada', 'x', { 'If-Match': '*' })
