@@ -16,7 +16,8 @@ export function termFor(path: string | undefined, value: string): string {
     JSON.stringify(text).replaceAll(/[*\p{C}]|(?! )\p{Z}/gu, (found) =>
       found.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
     )
-  const name = path === undefined ? 'key' : isBare(path) && path.toLowerCase() !== 'key' ? path : quoted(path)
+  const name =
+    path === undefined ? 'key' : isBare(path) && !/^(key$|value\.)/i.test(path) ? path : quoted(path)
   if (value.length > VALUE_CHARACTERS_MAX)
     return `${name}:${quoted(
       Array.from(value)

@@ -80,7 +80,7 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   const [, field, sign, operand = rest] = CONDITION.exec(rest) ?? []
   if (!ONE_OPERAND.test(operand))
     return `In ${source}, put the quotes around the whole value: city:"New York". Write a quote inside it as \\".`
-  if (/^(?:[“„‘]|'.*'$)/s.test(operand)) return `In ${source}, use straight double quotes: city:"New York".`
+  if (/^[“„‘']/.test(operand)) return `In ${source}, use straight double quotes: city:"New York".`
   const common = { source, isNegated, keepsInvisible: hasInvisible(unquoted(operand)) }
   const read = (text: string) => patternsOf(text, common.keepsInvisible)
   // Neither <order> nor the end of base64 is a comparison.
@@ -100,9 +100,25 @@ function parseTerm(source: string, isAlone: boolean): Term | string {
   if (sign === '!=') return `Write -${field}:${operand} to exclude these records.`
   if (/^[<>]/.test(operand)) return `Write ${field}${operand} to compare. ${OR_TEXT}`
   const comparison = sign === '=' || sign === '==' ? ':' : (sign as Comparison)
+  const mistake = foreignSyntaxIn(field, comparison, operand)
+  if (mistake !== undefined) return mistake
   // Text with a wildcard would match far beyond the field.
   const texts = rest.includes('*') ? [] : [new Pattern([folded(rest, common.keepsInvisible)])]
   return { ...common, ...subjectOf(field), comparison, operand, patterns: read(operand), texts }
+}
+
+/** Habits from other query languages, which would match nothing here. */
+function foreignSyntaxIn(field: string, comparison: Comparison, operand: string): string | undefined {
+  if (/^value\.(?=.)/.test(field))
+    return `Write ${field.slice(6)}${comparison}${operand}: paths begin inside the value. If the value has a field named value, write "${field}".`
+  if (operand.startsWith('"')) return undefined
+  if (/&&[\w.-]+[:=<>]/.test(operand)) return `Write a space instead of &&. ${OR_TEXT}`
+  if (/\|\|[\w.-]+[:=<>]/.test(operand))
+    return `There is no ||. Search for one alternative at a time. ${OR_TEXT}`
+  if (comparison !== ':' && /^-?\d+,[\d,.]+$/.test(operand))
+    return `Write the number without commas, and its fraction after a point: ${field}${comparison}1000.5.`
+  const [, low, high] = /^([\d-]+(?:\.\d+)?)\.\.([\d-]+(?:\.\d+)?)$/.exec(operand) ?? []
+  return low === undefined ? undefined : `Write ${field}>=${low} ${field}<=${high} for a range. ${OR_TEXT}`
 }
 
 function patternsOf(operand: string, keepsInvisible: boolean): Pattern[] {

@@ -129,7 +129,7 @@ test('a filter finds what is plainly in a record', () => {
       assert.ok(finds(filter, record), filter)
       assert.ok(!finds(filter, recordOf('{"other":"thing"}')), `${filter} in another record`)
     }
-  assert.ok(!finds('at<2026-12-25', cases[2]![0]) && !finds('delay>1,000', RECORD))
+  assert.ok(!finds('at<2026-12-25', cases[2]![0]))
 })
 
 test('"Filter by this" finds its record, whatever the name and the value are', () => {
@@ -157,7 +157,7 @@ test('a search without a match names the term, what records have, and what may h
   assert.deepEqual(missesOf('delay>1 orign:ORD'), [['orign:ORD', [], 'origin:ORD']])
   assert.deepEqual(missesOf('origin:LAX'), [['origin:LAX', ['ORD', 'PHX'], undefined]])
   assert.deepEqual(missesOf('name:ada'), [['name:ada', ['Ada Lovelace', 'Jürgen'], 'name:*ada*']])
-  assert.deepEqual(missesOf('value.crew[0].id:1'), [['value.crew[0].id:1', [], 'crew.id:1']])
+  assert.deepEqual(missesOf('crew[0].id:1'), [['crew[0].id:1', [], 'crew.id:1']])
   assert.deepEqual(missesOf('key:inner'), [['key:inner', ['LIT'], '"key":inner']])
   assert.deepEqual(missesOf('delay>1 origin:PHX'), [])
 })
@@ -171,6 +171,12 @@ test('a mistake says what to write instead', () => {
     'delay:>60': 'Write delay>60 to compare. To search for this text, put it in quotes.',
     'city:"New York': 'A quote is not closed. Add the second ".',
     "city:'Rome'": 'In city:\'Rome\', use straight double quotes: city:"New York".',
+    "city:'New York'": 'In city:\'New, use straight double quotes: city:"New York".',
+    'total>100,5': 'Write the number without commas, and its fraction after a point: total>1000.5.',
+    'total>100&&status:paid': 'Write a space instead of &&. To search for this text, put it in quotes.',
+    'total:100..150': 'Write total>=100 total<=150 for a range. To search for this text, put it in quotes.',
+    'value.total>100':
+      'Write total>100: paths begin inside the value. If the value has a field named value, write "value.total".',
     'a AND b': 'Leave out AND: a record must match all terms anyway.',
     'a OR b': 'There is no OR. Search for one alternative at a time.',
   }
