@@ -37,6 +37,7 @@ test('the TypeScript client and keys', async (t) => {
     const cases = [
       [{ key: 'eu.ada' }, [0, 4]],
       [{ key: ['us.bob', Uint8Array.of(255)] }, [1, 2]],
+      [{ keyPrefix: ['us.', 'eu.c'] }, [1, 3]],
       [{ keyPrefix: 'eu.', filter: 'n>0' }, [3, 4]],
     ] as const
     for (const [selection, offsets] of cases) {
@@ -98,6 +99,24 @@ test('the TypeScript client and keys', async (t) => {
     await assert.rejects(client.produce('carts', [next]), isChanged)
     await carts.delete('ada', { ifMatch: (await carts.get('ada'))!.etag })
     assert.deepEqual(valuesOf(await take(client.stream('carts', { key: 'ada' }))), [1, 2, 3, undefined])
+  })
+
+  await t.test('no call ignores an unknown option, or a value without its wrapper', async () => {
+    const carts = client.values('carts')
+    const wrong = { etag: '"1"' } as never
+    for (const call of [
+      () => client.produce('carts', [{ key: 'zoe' }], wrong),
+      () => client.readPage('carts', wrong),
+      () => client.stream('carts', wrong),
+      () => client.subscribe('carts', wrong),
+      () => client.table('carts', wrong),
+      () => carts.put('zoe', { value: 1 }, wrong),
+      () => carts.delete('zoe', wrong),
+      () => carts.list(wrong).next(),
+    ])
+      await assert.rejects(async () => call(), /TypeError: Unknown option 'etag'/)
+    for (const value of ['dark', null, { text: 'Hi', author: 'ada' }])
+      await assert.rejects(carts.put('zoe', value as never), /Pass one of/)
   })
 
   await t.test('a table follows its keys, reloads after a reconnect, and fails loudly', async (t) => {

@@ -1,6 +1,7 @@
 import { Access, type AccessOptions } from './access.ts'
 import { Brokers, type BrokerRequest } from './brokers.ts'
 import { call, CALL_MS, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
+import { webSocketOf } from './connector.ts'
 import { erase } from './erase.ts'
 import { base64Of } from './frames.ts'
 import {
@@ -18,6 +19,7 @@ import {
 import type { GroupRecord } from './groups/lease.ts'
 import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
+import { checked, OPTIONS } from './known-options.ts'
 import type {
   CallOptions,
   ClientOptions,
@@ -65,7 +67,7 @@ export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'credit'>
 export type SubscribeOptions = Omit<EachRecordOptions, 'access' | 'sockets'>
 
-/** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. */
+/** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. An unknown option is a TypeError. */
 export interface SynodClient {
   /** The broker that gets the next request. */
   readonly url: string
@@ -120,7 +122,6 @@ export interface SynodClient {
    * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
    * so call `done` before a `break`. Extends leases and reconnects for as long as the loop runs. Throws SynodProblem if it cannot
    * continue: the topic or the group was deleted, the mode differs, or another process has taken the member's name.
-   * Throws TypeError for an unknown option.
    */
   consume(topic: string, options: ConsumeOptions): AsyncGenerator<GroupRecord, void, void>
   /**
@@ -170,18 +171,23 @@ export function createSynodClient(
     },
     ...writingCalls(brokers),
     ...readingCalls(brokers),
-    subscribe: (topic, more = {}) => subscribeRecords(linked(topic, more), reachability),
-    subscribeBatches: (topic, more = {}) => subscribeBatches(linked(topic, more), reachability),
+    subscribe: (topic, more = {}) =>
+      subscribeRecords(linked(topic, checked(more, OPTIONS.subscribe)), reachability),
+    subscribeBatches: (topic, more = {}) =>
+      subscribeBatches(linked(topic, checked(more, OPTIONS.subscribeBatches)), reachability),
     consume: (topic, more) => consume(linked(topic, more), reachability),
     work: (topic, more, handler) => work(linked(topic, more), reachability, handler),
     consumeBatches: (topic, more) => consumeBatches(linked(topic, more), reachability),
     workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, handler),
     values: (topic) => new Values(brokers, topic),
-    table(topic, more = {}) {
+    async table(topic, more = {}) {
+      checked(more, OPTIONS.table)
+      // The table subscribes only after it was returned.
+      webSocketOf(options)
       const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
       return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
     },
-    erase: (topic, keys, more = {}) => erase(brokers, topic, keys, more),
+    erase: async (topic, keys, more = {}) => erase(brokers, topic, keys, checked(more, OPTIONS.call)),
     async send(request, more = {}) {
       const { method, headers, signal } = request
       const isKeyed = headers.has('idempotency-key') || headers.has('producer-id')
@@ -223,6 +229,7 @@ function writingCalls(
       await call(brokers, withJson('PUT', pathOf(topic), spec), more)
     },
     async produce(topic, records, more = {}) {
+      checked(more, OPTIONS.produce)
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
       const body = JSON.stringify({ records })
       return store(more, {
@@ -232,7 +239,7 @@ function writingCalls(
         send: (identity) => postBatch(path, body, { ...identity, ...produceHeaders(more) }, more),
       })
     },
-    ingest: (topic, records, more) =>
+    ingest: async (topic, records, more) =>
       ingest(
         {
           topic: () =>
@@ -244,9 +251,10 @@ function writingCalls(
           postBatch: (body, headers) => postBatch(`${pathOf(topic)}/batches`, body, headers, more),
         },
         records,
-        more.key,
+        checked(more, OPTIONS.ingest).key,
       ),
     async produceBytes(topic, value, more = {}) {
+      checked(more, OPTIONS.produceBytes)
       const { key, partition, acks, contentType = 'application/octet-stream' } = more
       const keyQuery = key instanceof Uint8Array ? { keyBase64: base64Of(key) } : { key }
       const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, acks })}`
@@ -271,18 +279,24 @@ function readingCalls(
   brokers: Brokers,
 ): Pick<SynodClient, 'readBytes' | 'readPage' | 'stream' | 'streamLines' | 'get'> {
   const lines: SynodClient['streamLines'] = (topic, more = {}) => {
-    const { from = 'earliest', partition, follow = false, timeoutMs = CALL_MS } = more
+    const {
+      from = 'earliest',
+      partition,
+      follow = false,
+      timeoutMs = CALL_MS,
+    } = checked(more, OPTIONS.stream)
     const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow, ...selectionFields(more) })}`
     return streamLines(brokers, { ...more, path, headers: readHeaders(more), timeoutMs })
   }
   return {
     async readBytes(topic, partition, offset, more = {}) {
+      checked(more, OPTIONS.readBytes)
       const path = `${pathOf(topic)}/partitions/${partition}/records/${offset}`
       const response = await call(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)
       return new Uint8Array(await response.arrayBuffer())
     },
     async readPage(topic, more = {}) {
-      const { from, cursor, limit, order, waitMs } = more
+      const { from, cursor, limit, order, waitMs } = checked(more, OPTIONS.readPage)
       const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
       const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, order, wait, ...selectionFields(more) })}`
       return callJson(brokers, { method: 'GET', path, headers: readHeaders(more) }, more)

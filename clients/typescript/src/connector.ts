@@ -40,10 +40,7 @@ export class Connector {
     this.#options = options
     this.#reachability = reachability
     this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS, access: options.access })
-    const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
-    if (constructor === undefined)
-      throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
-    this.#WebSocket = constructor
+    this.#WebSocket = webSocketOf(options)
   }
 
   get url(): string {
@@ -104,6 +101,12 @@ export class Connector {
       return signal?.aborted === true || lacksGrant ? undefined : error
     }
   }
+}
+
+export function webSocketOf(options: Pick<ConnectorOptions, 'WebSocket'>): WebSocketConstructor {
+  const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
+  if (constructor !== undefined) return constructor
+  throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
 }
 
 /** A subscriber retries transient errors indefinitely. */

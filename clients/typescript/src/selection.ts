@@ -7,7 +7,8 @@ export type RecordKey = string | Uint8Array
 export interface Selection {
   /** One key, or up to 100. */
   readonly key?: RecordKey | readonly RecordKey[] | undefined
-  readonly keyPrefix?: string | undefined
+  /** One prefix, or up to 100. */
+  readonly keyPrefix?: string | readonly string[] | undefined
   /** Terms that a record must all meet, such as `total>100 -status:paid`. */
   readonly filter?: string | undefined
 }
@@ -15,7 +16,7 @@ export interface Selection {
 interface SelectionFields {
   readonly key?: readonly string[] | undefined
   readonly keyBase64?: readonly string[] | undefined
-  readonly keyPrefix?: string | undefined
+  readonly keyPrefix?: readonly string[] | undefined
   readonly filter?: string | undefined
 }
 
@@ -24,12 +25,14 @@ export function selectionFields({ key, keyPrefix, filter }: Selection): Selectio
   const keys = key === undefined ? [] : [key].flat()
   // Without a key, the broker would send every record.
   if (key !== undefined && keys.length === 0) throw new TypeError('The list of keys is empty.')
+  const prefixes = keyPrefix === undefined ? undefined : [keyPrefix].flat()
+  if (prefixes?.length === 0) throw new TypeError('The list of prefixes is empty.')
   const texts = keys.filter((each) => typeof each === 'string')
   const binary = keys.filter((each) => typeof each !== 'string').map(base64Of)
   return {
     key: texts.length > 0 ? texts : undefined,
     keyBase64: binary.length > 0 ? binary : undefined,
-    keyPrefix,
+    keyPrefix: prefixes,
     filter,
   }
 }
@@ -38,5 +41,5 @@ export function selectionFields({ key, keyPrefix, filter }: Selection): Selectio
 export function frameSelection(selection: Selection): object | undefined {
   const { key: keys, keyBase64: keysBase64, keyPrefix, filter } = selectionFields(selection)
   if ((keys ?? keysBase64 ?? keyPrefix ?? filter) === undefined) return undefined
-  return { keys, keysBase64, keyPrefixes: keyPrefix === undefined ? undefined : [keyPrefix], filter }
+  return { keys, keysBase64, keyPrefixes: keyPrefix, filter }
 }

@@ -1,6 +1,7 @@
 import type { Brokers } from './brokers.ts'
 import { call, callJson, drawKey, pathOf, queryOf, readHeaders, recordHeaders } from './calls.ts'
 import { base64Of } from './frames.ts'
+import { checked, OPTIONS } from './known-options.ts'
 import type { CallOptions, ProduceBytesOptions, ProduceOptions, ReadOptions } from './options.ts'
 import { SynodProblem } from './problem.ts'
 import type { Receipt, SynodRecord } from './records.ts'
@@ -67,6 +68,7 @@ export class Values {
 
   /** Undefined if the key has no value. */
   async get(key: RecordKey, options: ValueReadOptions = {}): Promise<LatestValue | undefined> {
+    checked(options, OPTIONS.get)
     const path = this.#pathOf(key, { consistency: options.consistency })
     try {
       return await valueIn(
@@ -84,6 +86,7 @@ export class Values {
     value: NewValue,
     options: PutOptions = {},
   ): Promise<Receipt & { readonly etag: string }> {
+    checked(options, OPTIONS.put)
     const [body, contentType] = bodyOf(value)
     const headers = {
       ...writeHeaders(options),
@@ -98,13 +101,14 @@ export class Values {
 
   /** Stores a tombstone. The key's earlier records stay until they are compacted, trimmed or erased. */
   async delete(key: RecordKey, options: DeleteOptions = {}): Promise<Receipt> {
+    checked(options, OPTIONS.delete)
     const path = this.#pathOf(key, { acks: options.acks })
     return callJson(this.#brokers, { method: 'DELETE', path, headers: writeHeaders(options) }, options)
   }
 
   /** Yields the latest record of each key as of the start, in pages. A page may be empty. */
   async *list(options: ListOptions = {}): AsyncGenerator<ValuePage, void, void> {
-    const { keyPrefix: prefix, consistency } = options
+    const { keyPrefix: prefix, consistency } = checked(options, OPTIONS.list)
     let pageToken: string | undefined
     do {
       const path = this.#path + queryOf({ prefix, pageToken, consistency, limit: 1_000 })
@@ -131,11 +135,20 @@ export class Values {
 }
 
 function bodyOf(value: NewValue): readonly [body: string | Uint8Array<ArrayBuffer>, contentType: string] {
+  const forms =
+    typeof value === 'object' && value !== null
+      ? Object.entries(value).filter(([, each]) => each !== undefined)
+      : []
+  // { text: 'Hi', author: 'ada' } is JSON that lacks its wrapper, and must not be stored as 'Hi'.
+  if (forms.length !== 1 || !['value', 'text', 'bytes'].includes(forms[0]![0]))
+    throw new TypeError(
+      "Pass one of { value }, { text } and { bytes }, as in put('theme', { value: 'dark' }).",
+    )
   // Copy, so that retries send the same bytes even if the caller changes its buffer.
-  if ('bytes' in value) return [new Uint8Array(value.bytes), 'application/octet-stream']
-  if ('text' in value) return [value.text, 'text/plain; charset=utf-8']
-  if (value.value === undefined) throw new TypeError('Pass { value }, { text } or { bytes }.')
-  return [JSON.stringify(value.value), 'application/json']
+  if ('bytes' in value && value.bytes !== undefined)
+    return [new Uint8Array(value.bytes), 'application/octet-stream']
+  if ('text' in value && value.text !== undefined) return [value.text, 'text/plain; charset=utf-8']
+  return [JSON.stringify(forms[0]![1]), 'application/json']
 }
 
 function writeHeaders({ idempotencyKey = drawKey(), ifMatch }: DeleteOptions): Record<string, string> {

@@ -1,3 +1,4 @@
+import { checked } from '../known-options.ts'
 import type { Reachability } from '../reachability.ts'
 import { selectionFields } from '../selection.ts'
 import { Consumer, type Job } from './consumer.ts'
@@ -181,19 +182,16 @@ function batchIntake({ limit = 100, waitMs = 100 }: ConsumeBatchesOptions): Inta
   return { limit, waitMs, isManual: false }
 }
 
-/** In plain JavaScript, no compiler catches a misspelled option. */
 function checkOptions<Options extends GroupOptions>(
   options: Options,
   known: readonly (keyof Options & string)[],
 ): void {
-  const unknown = Object.keys(options).find(
-    (name) => !LINK_OPTIONS.has(name) && !known.some((each) => each === name),
+  checked(
+    Object.fromEntries(Object.entries(options).filter(([name]) => !LINK_OPTIONS.has(name))),
+    known,
+    'To change a setting of the group, such as leaseMs or timeoutMs, use `synod group set`. ' +
+      'To select records, use `synod group create --key`.',
   )
-  if (unknown !== undefined)
-    throw new TypeError(
-      `Unknown option '${unknown}'. The options are: ${known.join(', ')}. ` +
-        'To change a setting of the group, such as leaseMs or timeoutMs, use `synod group set`.',
-    )
   if (typeof options.group !== 'string')
     throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
   // Called for its check of the keys.

@@ -1,0 +1,49 @@
+// In plain JavaScript, no compiler catches a misspelled option, and an ignored condition or selection would go unnoticed.
+
+const CALL = ['timeoutMs', 'triesMax', 'tryMs', 'shouldRetry', 'signal'] as const
+const READ = ['readAfter', ...CALL] as const
+const WRITE = ['idempotencyKey', 'acks', ...CALL] as const
+const PRODUCE = ['from', 'expectedOffset', ...WRITE] as const
+const SELECTION = ['key', 'keyPrefix', 'filter'] as const
+const FEED = [
+  ...SELECTION,
+  'from',
+  'cursor',
+  'partition',
+  'credit',
+  'silenceMs',
+  'onOpen',
+  'signal',
+  'fetch',
+  'WebSocket',
+] as const
+
+export const OPTIONS = {
+  call: CALL,
+  produce: PRODUCE,
+  produceBytes: ['key', 'partition', 'contentType', 'headers', ...PRODUCE],
+  ingest: ['key', ...CALL],
+  readBytes: READ,
+  readPage: [...SELECTION, 'order', 'from', 'cursor', 'limit', 'waitMs', ...READ],
+  stream: [...SELECTION, 'from', 'partition', 'follow', 'onOpen', ...READ],
+  subscribe: FEED,
+  subscribeBatches: ['limit', 'waitMs', ...FEED],
+  get: ['consistency', ...READ],
+  put: ['ifMatch', 'ifAbsent', 'contentType', 'headers', ...WRITE],
+  delete: ['ifMatch', ...WRITE],
+  list: ['keyPrefix', 'consistency', ...READ],
+  table: ['keyPrefix', 'onChange', 'signal'],
+} as const
+
+/** Returns the options. Throws TypeError if one of them is not known. */
+export function checked<Options extends object>(
+  options: Options,
+  known: readonly string[],
+  advice = '',
+): Options {
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown === undefined) return options
+  const more =
+    unknown === 'expectedKeyOffset' ? 'expectedKeyOffset is a field of a record in `produce`.' : advice
+  throw new TypeError(`Unknown option '${unknown}'. The options are: ${known.join(', ')}. ${more}`.trim())
+}
