@@ -7,7 +7,7 @@ import { GROUP_STATES } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { dataOf, type ClusterClient } from './cluster-client.ts'
-import { selectionQuery, type SelectionOptions } from './selection.ts'
+import type { SelectionOptions } from './selection.ts'
 
 /** A cluster as one of its brokers sees it. */
 export interface ClusterOverview {
@@ -136,10 +136,31 @@ export function fetchPartitionPage(
   range: { readonly from: string; readonly until?: string; readonly limit: number },
   selection: SelectionOptions | undefined,
 ) {
-  const params = { path, query: { ...range, ...selectionQuery(selection) } }
+  const params = { path, query: { ...range, ...selection } }
   return pageWithLines<{ nextOffset: number }>(
     api.GET('/v1/topics/{topic}/partitions/{partition}/records', { params, parseAs: 'text' }),
   )
+}
+
+/** The newest records of all partitions together, the oldest of them first. */
+export async function readNewest(
+  { api }: ClusterClient,
+  topic: string,
+  count: number,
+  selection: SelectionOptions | undefined,
+): Promise<RecordLine[]> {
+  const lines: RecordLine[] = []
+  for (let position = {}; lines.length < count;) {
+    const limit = Math.min(1_000, count - lines.length)
+    const params = { path: { topic }, query: { ...selection, ...position, order: 'newest' as const, limit } }
+    const page = await pageWithLines<{ cursor: string; upToDate: boolean }>(
+      api.GET('/v1/topics/{topic}/records', { params, parseAs: 'text' }),
+    )
+    lines.push(...page.lines)
+    if (page.upToDate) break
+    position = { cursor: page.cursor }
+  }
+  return lines.toReversed()
 }
 
 /** Streams are opened by name and offset, which refer to other records after the topic is deleted and created again. */

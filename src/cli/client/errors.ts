@@ -83,6 +83,7 @@ function hintOf({ code, scope, hint, retryAfterMs = 1_000 }: Problem): string {
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
+  if (code === 'key-required') return 'Give each record a key, as with `synod produce --key`.'
   if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
   if (code === 'unauthenticated' && hint.includes('Authorization'))
     return 'Set SYNOD_KEY to a key, or SYNOD_KEY_FILE to a file that holds one. `synod key create` creates keys.'

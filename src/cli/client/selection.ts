@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { parseFilter } from '../../base/filter/parse.ts'
+import { repeated } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { given } from './cluster-client.ts'
@@ -7,18 +8,19 @@ import { given } from './cluster-client.ts'
 /** Named as in the client library and in the API. */
 export interface SelectionOptions {
   readonly key?: string[]
-  readonly keyPrefix?: string
+  readonly keyPrefix?: string[]
   readonly filter?: string
 }
 
 export function withSelectionOptions(command: Command): Command {
   return command
-    .option('--key <key>', 'only records with this key; can be repeated', (key, keys?: string[]) => [
-      ...(keys ?? []),
-      key,
-    ])
-    .option('--key-prefix <prefix>', 'only records whose key begins with this')
-    .option('--filter <terms>', "only records that meet all terms, such as 'total>100 -status:paid'")
+    .option('--key <key>', 'only records with this key; can be repeated', repeated)
+    .option('--key-prefix <prefix>', 'only records whose key begins with this; can be repeated', repeated)
+    .option(
+      '--filter <terms>',
+      "only records that meet all terms, such as 'total>100 -status:paid'; can be repeated",
+      (terms, before?: string) => (before === undefined ? terms : `${before} ${terms}`),
+    )
 }
 
 /** Undefined if the options select every record. Errors: `usage`. */
@@ -30,8 +32,4 @@ export function chosenSelection({ key, keyPrefix, filter }: SelectionOptions): S
     })
   if ((key ?? keyPrefix ?? filter) === undefined) return undefined
   return given({ key, keyPrefix, filter }) as SelectionOptions
-}
-
-export function selectionQuery({ keyPrefix, ...rest }: SelectionOptions = {}) {
-  return { ...rest, ...(keyPrefix !== undefined && { keyPrefix: [keyPrefix] }) }
 }

@@ -20,7 +20,7 @@ const COMMANDS: Readonly<
     load: async () => (await import('./serve.ts')).addServe,
   },
   topic: {
-    summary: 'list, create, show, change, trim, export, import and delete topics',
+    summary: 'list, create, show, change, trim, erase, export, import and delete topics',
     load: async () => (await light()).addTopic,
   },
   group: { summary: 'inspect and manage consumer groups', load: async () => (await light()).addGroup },

@@ -1,9 +1,10 @@
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { BatchOptions, RecordLine } from '../../../clients/typescript/src/client.ts'
 import { escapeLineSeparators } from '../../base/json-line.ts'
+import { isCompacted } from '../../base/topic-settings.ts'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { checkSameTopic, getTopic, listTopicNames, resolveOffset } from '../client/calls.ts'
+import { checkSameTopic, getTopic, listTopicNames, readNewest, resolveOffset } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { explainFailure, isProblemWith } from '../client/errors.ts'
 import { keepTrying } from '../client/patience.ts'
@@ -25,6 +26,7 @@ import { withClientOptions, type ClientOptions } from './options.ts'
 
 export interface TailOptions extends ClientOptions, SelectionOptions {
   readonly from?: string
+  readonly newest?: number
   readonly partition?: number
   readonly follow: boolean
   readonly group?: string
@@ -41,7 +43,12 @@ export function addTail(program: Command, output: Output): void {
       .argument('<topic>', "a name, or a pattern such as 'orders-*'")
       .option(
         '--from <position>',
-        'earliest, latest, -N (the last N), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
+        'earliest, latest, -N (the last N of each partition), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
+      )
+      .addOption(
+        new Option('--newest <count>', 'print the newest records of the whole topic, and stop')
+          .argParser(parseWhole)
+          .conflicts(['from', 'partition', 'group']),
       )
       .option('--partition <number>', 'only this partition', parseWhole)
       .option('--follow', 'wait for more records', true)
@@ -89,6 +96,12 @@ export async function tail(name: string, options: TailOptions, output: Output): 
     throw new CommandError(EXIT.usage, `'${name}' is not a pattern of topics.`, {
       hint: "A pattern has one * at its end, such as 'orders-*'.",
     })
+  if (options.newest !== undefined) {
+    if (isPattern) throw new CommandError(EXIT.usage, '--newest cannot be combined with a pattern.')
+    return print(await readNewest(cluster, name, options.newest, selection))
+  }
+  if (isPattern && (await listTopicNames(cluster, name.slice(0, -1)).catch(() => undefined))?.length === 0)
+    output.note(`No topic that you may list matches '${name}'${follow ? ' yet. Waiting for one' : ''}.`)
   const read = { from: start, partition, ...selection }
   if (!follow) {
     for (const topic of isPattern ? await listTopicNames(cluster, name.slice(0, -1)) : [name])
@@ -154,7 +167,8 @@ async function startOffsets(
   for (const each of topic.partitions) {
     const { partition } = each
     if (options.partition !== undefined && options.partition !== partition) continue
-    const known = offsetFromEnd(each, start)
+    // Compaction leaves fewer records than offsets.
+    const known = isCompacted(topic.config) && start !== 'latest' ? undefined : offsetFromEnd(each, start)
     offsets.set(
       partition,
       known ?? (await resolveOffset(options.cluster, { topic: topic.name, partition }, { at: start })),

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { isCompacted } from '../../base/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
 import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
-import { retrySecondsOption, setting, parseWhole } from '../process/arguments.ts'
+import { parseWhole, repeated, retrySecondsOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { bytesText, countText, settingsText, table } from '../process/text.ts'
@@ -15,7 +15,11 @@ import { withClientOptions, type ClientOptions } from './options.ts'
 interface CreateOptions extends ClientOptions {
   readonly partitions?: number
   readonly replicationFactor?: number
-  readonly config: Readonly<Record<string, unknown>>
+  readonly config?: Readonly<Record<string, unknown>>
+}
+
+interface ConfirmedOptions extends ClientOptions {
+  readonly yes?: boolean
 }
 
 interface TrimOptions extends ClientOptions {
@@ -24,6 +28,8 @@ interface TrimOptions extends ClientOptions {
 }
 
 interface EraseOptions extends ClientOptions {
+  readonly key?: string[]
+  readonly removed?: boolean
   readonly base64?: boolean
   readonly wait: boolean
 }
@@ -41,7 +47,8 @@ export function addTopic(program: Command, output: Output): void {
   withClientOptions(topic.command('create').description('create a topic').argument('<name>'))
     .option('--partitions <count>', 'number of partitions', parseWhole)
     .option('--replication-factor <count>', 'copies of each partition', parseWhole)
-    .option('--config <name=value>', 'a topic setting; can be repeated', setting, {})
+    .option('--config <name=value>', 'a topic setting, such as keyIndex=true; can be repeated', setting)
+    .addHelpText('after', settingsHelp)
     .action((name: string, options: CreateOptions) => create(name, options, output))
   withClientOptions(
     topic.command('show').description('show a topic and its partitions').argument('<name>'),
@@ -52,7 +59,9 @@ export function addTopic(program: Command, output: Output): void {
       'each as name=value, such as retentionBytes=10GiB or retentionMs=null',
       setting,
     )
-    .action((name: string, config: object, options: ClientOptions) => set(name, config, options, output))
+    .option('--yes', 'confirm that compaction removes the earlier records of each key')
+    .addHelpText('after', settingsHelp)
+    .action((name: string, config: object, options: ConfirmedOptions) => set(name, config, options, output))
   withClientOptions(
     topic
       .command('trim')
@@ -66,8 +75,10 @@ export function addTopic(program: Command, output: Output): void {
       .command('erase')
       .description('erase the records of some keys from all disks, and wait until they are gone')
       .argument('<name>')
-      .argument('[keys...]', 'without keys: only what was trimmed, or deleted with the topic'),
+      .argument('[keys...]', 'the keys of the records'),
   )
+    .option('--key <key>', 'a key, as for tail; can be repeated', repeated)
+    .option('--removed', 'no keys: erase only what was trimmed, or deleted with the topic')
     .option('--base64', 'the keys are in base64')
     .option('--no-wait', 'only start the operation')
     .action((name: string, keys: string[], options: EraseOptions) => erase(name, keys, options, output))
@@ -77,7 +88,11 @@ export function addTopic(program: Command, output: Output): void {
     topic.command('delete').description('delete a topic with all its records').argument('<name>'),
   )
     .option('--yes', 'confirm the deletion')
-    .action((name: string, options: ClientOptions & { yes?: boolean }) => remove(name, options, output))
+    .action((name: string, options: ConfirmedOptions) => remove(name, options, output))
+}
+
+function settingsHelp(): string {
+  return `\nThe settings and their defaults (a broker explains them at /docs, under Topics):\n${settingsText(DEFAULT_TOPIC_CONFIG)}`
 }
 
 function offset(text: string): number {
@@ -121,9 +136,27 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
   output.line(`\n${settingsText(topic.config)}`)
+  if (isCompacted(topic.config) && !topic.config.keyIndex)
+    output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')
 }
 
-async function set(name: string, config: object, options: ClientOptions, output: Output): Promise<void> {
+async function set(
+  name: string,
+  config: Partial<TopicConfig>,
+  options: ConfirmedOptions,
+  output: Output,
+): Promise<void> {
+  if (options.yes !== true && isCompacted({ cleanup: config.cleanup ?? 'none' })) {
+    const before = await getTopic(options.cluster, name)
+    if (!isCompacted(before.config) && recordCount(before) !== 0)
+      throw new CommandError(
+        EXIT.usage,
+        `Compacting ${name} permanently removes all but the latest record of each key.`,
+        {
+          hint: 'To confirm, add --yes. For latest values that keep their history, set keyIndex=true instead.',
+        },
+      )
+  }
   const params = { path: { topic: name } }
   const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { config } }))
   const changed = Object.entries(topic.config).filter(([field]) => field in config)
@@ -147,17 +180,23 @@ async function trim(name: string, options: TrimOptions, output: Output): Promise
   )
 }
 
-async function erase(name: string, keys: string[], options: EraseOptions, output: Output): Promise<void> {
+async function erase(name: string, words: string[], options: EraseOptions, output: Output): Promise<void> {
+  const keys = [...words, ...(options.key ?? [])]
+  // An unset variable of a script leaves no argument, or an empty one.
+  if (keys.includes(''))
+    throw new CommandError(EXIT.usage, 'A key is empty, so nothing was erased.', {
+      hint: 'If records really have the empty key, use POST /v1/topics/{topic}/erase.',
+    })
+  if (keys.length === 0 && options.removed !== true)
+    throw new CommandError(EXIT.usage, 'No key is given, so nothing was erased.', {
+      hint: `Name the keys. To erase only what was trimmed or deleted: synod topic erase ${name} --removed`,
+    })
   const params = { path: { topic: name } }
   const body = options.base64 === true ? { keysBase64: keys } : { keys }
   await waitFor(await dataOf(options.cluster.api.POST(`${TOPIC}/erase`, { params, body })), options, output)
 }
 
-async function remove(
-  name: string,
-  options: ClientOptions & { yes?: boolean },
-  output: Output,
-): Promise<void> {
+async function remove(name: string, options: ConfirmedOptions, output: Output): Promise<void> {
   if (options.yes !== true) {
     const topic = await getTopic(options.cluster, name)
     const count = recordCount(topic)

@@ -1,12 +1,12 @@
 import { isUtf8 } from 'node:buffer'
 import { buffer } from 'node:stream/consumers'
-import { Option, type Command } from 'commander'
+import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { LatestValue } from '../../../clients/typescript/src/client.ts'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
 import { onOneLine } from '../../base/json-line.ts'
 import { pageWithLines } from '../client/calls.ts'
 import { given } from '../client/cluster-client.ts'
-import { withHint } from '../client/errors.ts'
+import { isProblemWith, withHint } from '../client/errors.ts'
 import { retrySecondsOption } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
@@ -32,7 +32,8 @@ export function addValue(program: Command, output: Output): void {
       .addOption(retrySecondsOption())
 
   ofKey('get', 'print the latest value of a key').action(
-    (topic: string, key: string, options: ClientOptions) => get(topic, key, options, output),
+    (topic: string, key: string, options: ClientOptions) =>
+      get(topic, key, options, output).catch(explain(topic)),
   )
   writing('put', 'set the value of a key')
     .argument('[value]', 'JSON or text (default: all of standard input)')
@@ -41,16 +42,35 @@ export function addValue(program: Command, output: Output): void {
     .action(async (topic: string, key: string, text: string | undefined, options: WriteOptions) => {
       if (text === undefined && process.stdin.isTTY) output.note('Type the value. Press Ctrl-D to finish.')
       const bytes = text === undefined ? await buffer(process.stdin) : Buffer.from(text)
-      await write(topic, key, bytes, options, output)
+      await write(topic, key, bytes, options, output).catch(explain(topic))
     })
   writing('delete', 'delete the value of a key; its earlier records stay').action(
-    (topic: string, key: string, options: WriteOptions) => write(topic, key, undefined, options, output),
+    (topic: string, key: string, options: WriteOptions) =>
+      write(topic, key, undefined, options, output).catch(explain(topic)),
   )
   withClientOptions(
     value.command('list').description('print the latest record of each key').argument('<topic>'),
   )
-    .option('--key-prefix <prefix>', 'only keys with this prefix')
-    .action((topic: string, options: ClientOptions & { keyPrefix?: string }) => list(topic, options, output))
+    .option('--key-prefix <prefix>', 'only keys with this prefix', (prefix, before?: string) => {
+      if (before !== undefined) throw new InvalidArgumentError('A list takes one prefix.')
+      return prefix
+    })
+    .action((topic: string, options: ClientOptions & { keyPrefix?: string }) =>
+      list(topic, options, output).catch(explain(topic)),
+    )
+}
+
+function explain(topic: string): (error: unknown) => never {
+  return (error) => {
+    const near = isProblemWith(error, 'topic-not-found') ? error.problem['suggestion'] : undefined
+    const create = `it: synod topic create ${topic} --config keyIndex=true`
+    throw withHint(error, {
+      'topic-not-found':
+        typeof near === 'string' ? `Did you mean '${near}'? If not, create ${create}` : `Create ${create}`,
+      'key-index-required': `Turn it on: synod topic set ${topic} keyIndex=true`,
+      'key-changed': '`synod value get --json` shows the current value and its etag.',
+    })
+  }
 }
 
 /** Linearizable, so that a script reads what it has just written, at any broker. */
@@ -100,18 +120,13 @@ async function write(
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   // A shell removes the quotes of an ETag that was pasted.
   const ifMatch = options.ifMatch?.replace(/^[\w-]+$/, '"$&"')
-  const receipt = await cluster
-    .call((client, more) => {
-      if (bytes === undefined) return client.values(topic).delete(key, { ...more, ifMatch })
-      const { ifAbsent, contentType = contentTypeOf(bytes) } = options
-      return client.values(topic).put(key, { bytes }, { ...more, ifMatch, ifAbsent, contentType })
-    })
-    .catch((error: unknown) => {
-      throw withHint(error, {
-        'key-changed': '`synod value get --json` shows the current value and its etag.',
-      })
-    })
-  const what = `${bytes === undefined ? 'Deleted' : 'Stored'} the value of '${printable(key)}' in ${topic}`
+  const receipt = await cluster.call((client, more) => {
+    if (bytes === undefined) return client.values(topic).delete(key, { ...more, ifMatch })
+    const { ifAbsent, contentType = contentTypeOf(bytes) } = options
+    return client.values(topic).put(key, { bytes }, { ...more, ifMatch, ifAbsent, contentType })
+  })
+  // The broker does not say whether the key had a value.
+  const what = `Stored ${bytes === undefined ? 'a tombstone for' : 'the value of'} '${printable(key)}' in ${topic}`
   output.line(
     options.json === true ? JSON.stringify(receipt) : `${what} (${receipt.partition}@${receipt.offset}).`,
   )

@@ -78,7 +78,8 @@ export function addWork(program: Command): void {
       )
       .showHelpAfterError(
         "Options go before -- and the command after it: synod work TOPIC --group NAME -- sh -c '…'\n" +
-          'Limits on time, attempts and rate are settings of the group: synod group set --help',
+          'Limits on time, attempts and rate are settings of the group: synod group set --help\n' +
+          'So are --key, --key-prefix and --filter: synod group create TOPIC NAME --key KEY',
       )
       .addHelpText('after', HELP),
   ).action(work)

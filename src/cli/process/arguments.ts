@@ -10,6 +10,11 @@ export function parseWhole(text: string): number {
   return Number(text)
 }
 
+/** Commander would keep only the last value of an option. */
+export function repeated(text: string, before: readonly string[] = []): string[] {
+  return [...before, text]
+}
+
 export function retrySecondsOption(): Option {
   return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
     .argParser(parseWhole)
@@ -37,7 +42,7 @@ export function parseDuration(text: string): number | undefined {
   return count === undefined ? undefined : Number(count) * UNITS_MS[unit]!
 }
 
-/** Parses `name=value`. Integers, sizes such as 20MiB, booleans and null are converted; any other value is a string. */
+/** Parses `name=value`. Integers, sizes such as 20MiB, durations such as 7d, booleans and null are converted; any other value is a string. */
 export function setting(
   text: string,
   before: Readonly<Record<string, unknown>> = {},
@@ -49,7 +54,7 @@ export function setting(
     ...before,
     [name]: /^(true|false|null|-?\d+)$/.test(value)
       ? (JSON.parse(value) as unknown)
-      : (sizeOf(value) ?? value),
+      : ((name.endsWith('Ms') ? parseDuration(value) : sizeOf(value)) ?? value),
   }
 }
 

@@ -66,7 +66,7 @@ export function shellWord(text: string): string {
   return /^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
-/** Formats a record as `partition@offset key value`. */
+/** Formats a record as `partition@offset key value`. A key with spaces is in quotes. */
 export function recordText(line: string): string {
   return printable(plainText(line))
 }
@@ -75,7 +75,8 @@ function plainText(line: string): string {
   const record = JSON.parse(line) as SynodRecord
   const place = `${record.partition}@${record.offset}`
   const keyText = record.keyBase64 === undefined ? record.key : `base64:${record.keyBase64}`
-  const key = typeof keyText === 'string' ? `${keyText} ` : ''
+  const key =
+    typeof keyText === 'string' ? `${/^$|^"|\s/.test(keyText) ? JSON.stringify(keyText) : keyText} ` : ''
   if (record.text !== undefined) return `${place} ${key}${record.text}`
   if (record.base64 !== undefined) return `${place} ${key}base64:${record.base64}`
   if (record.value === undefined) return `${place} ${key}(tombstone)`

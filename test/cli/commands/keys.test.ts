@@ -25,6 +25,7 @@ test('the commands for record keys', async (t) => {
     )
 
   await t.test('value gets, puts, deletes and lists, with conditions and exact numbers', async () => {
+    await assert.rejects(run('value list carts'), { hint: /synod topic create carts --config keyIndex=true/ })
     await run('topic create carts --config keyIndex=true')
     assert.equal(
       await run(`value put carts eu/ada ${LONG} --if-absent`),
@@ -46,6 +47,13 @@ test('the commands for record keys', async (t) => {
     await assert.rejects(run('value get carts eu/ada'), /has no value in carts/)
   })
 
+  await t.test('a grant with a key that is not encoded gets its correction', () =>
+    assert.rejects(
+      run('token create --grant read:orders/ada@example.com'),
+      /Write read:orders\/ada%40example.com\.$/,
+    ),
+  )
+
   await t.test('tail and export select records', async () => {
     await run('topic create orders-eu')
     await put('orders-eu', 'a.1', 'b', 'a.2', 'a.1', 'b')
@@ -54,6 +62,7 @@ test('the commands for record keys', async (t) => {
       '--key-prefix a. --filter n<3': [0, 2],
       '--key a.1 --from -1': [3],
       '--key none': [],
+      '--key-prefix b --key-prefix a.2 --filter n>1 --filter n<9': [2, 4],
     }
     for (const [options, offsets] of Object.entries(cases))
       for (const command of ['tail orders-eu --no-follow --json', 'topic export orders-eu'])
@@ -63,6 +72,9 @@ test('the commands for record keys', async (t) => {
       message: /at character 5/,
       hint: /^Write -b:2/,
     })
+    await run('topic create wide --partitions 3')
+    for (const key of ['a', 'b', 'c', 'd e', 'f']) await put('wide', key)
+    assert.match(await run('tail wide --newest 2'), /^\d@\d "d e" \S+\n\d@\d f \S+$/)
     await assert.rejects(run('tail orders-eu --group g --key a'), { exitCode: 64 })
     assert.equal(await run('tail orders-* --no-follow --key a.2'), 'orders-eu 0@2 a.2 {"n":2}')
   })

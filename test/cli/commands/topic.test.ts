@@ -11,7 +11,7 @@ test('synod topic', async (t) => {
 
   await t.test('creates a topic with only the given options, and reports that it exists', async (t) => {
     const { run, proxy } = await scene(t)
-    const create = 'topic create orders --partitions 2 --config retentionMs=60000 --config closed=false'
+    const create = 'topic create orders --partitions 2 --config retentionMs=1m --config closed=false'
     assert.equal(await run(create), 'Created orders with 2 partitions.')
     assert.deepEqual(JSON.parse(proxy.requests[0]!.body), {
       partitions: 2,
@@ -38,6 +38,13 @@ test('synod topic', async (t) => {
     )
   })
 
+  await t.test('asks before it compacts a topic that has records', async (t) => {
+    const { name, run } = await scene(t, [1])
+    await assert.rejects(run(`topic set ${name} cleanup=compact`), { exitCode: 64, hint: /--yes/ })
+    await run(`topic set ${name} cleanup=compact --yes`)
+    assert.match(await run(`topic show ${name}`), /has a key index/)
+  })
+
   await t.test('shows the partitions, and all settings in lines that fit a terminal', async (t) => {
     const { name, run } = await scene(t, [42])
     const text = await run(`topic show ${name}`)
@@ -56,13 +63,18 @@ test('synod topic', async (t) => {
   })
 
   await t.test('erases keys and waits, and names a key that is not base64 only by its place', async (t) => {
-    const { name, run } = await scene(t)
+    const { name, run, put } = await scene(t)
+    await put(...['ada', 'bob', 'cy', 'ada'].map((key) => ({ key, text: 'x' })))
     assert.match(
-      await run(`topic erase ${name} YWRh Ym9i --base64`),
-      new RegExp(`^op\\d+ \\(erase, 2 keys of ${name}\\) is done`),
+      await run(`topic erase ${name} YWRh --key Ym9i --base64`),
+      new RegExp(`^op\\d+ \\(erase, 2 keys of ${name}\\) is done.*\\nIt erased at least 3 records`),
     )
+    assert.match(await run(`topic erase ${name} cyy`), /counted no erased record/)
+    await assert.rejects(run(`topic erase ${name}`), { exitCode: 64, hint: /--removed$/ })
+    await assert.rejects(run(`topic erase ${name}`, ''), /A key is empty/)
+    assert.match(await run(`topic erase ${name} --removed --no-wait`), /trimmed and deleted records/)
     await assert.rejects(run(`topic erase ${name} ada! --base64`), /keysBase64\[0\] is not base64/)
-    await assert.rejects(run('topic erase _synod.audit'), /read-only/)
+    await assert.rejects(run('topic erase _synod.audit --removed'), /read-only/)
   })
 
   await t.test('deletes a topic, and escapes its name', async (t) => {

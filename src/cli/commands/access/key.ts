@@ -1,7 +1,7 @@
 // `synod key` and `synod token`.
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
-import { GRANT, GRANT_HINT } from '../../../services/access/grants.ts'
+import { GRANT, GRANT_HINT, withEncodedKey } from '../../../services/access/grants.ts'
 import { KEY_ID, KEY_PREFIX } from '../../../services/access/keys.ts'
 import type { Limits } from '../../../services/access/principal.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
@@ -279,8 +279,10 @@ function grantOption(flag: string, description: string): Option {
   return new Option(`${flag} <grant>`, `${description}; can be repeated`).argParser(
     (text, before: readonly string[] | undefined) => {
       const grants = text.split(/[\s,]+/)
-      if (!grants.every((grant) => GRANT.test(grant))) throw new InvalidArgumentError(GRANT_HINT)
-      return [...new Set([...(before ?? []), ...grants])]
+      const wrong = grants.find((grant) => !GRANT.test(grant))
+      if (wrong === undefined) return [...new Set([...(before ?? []), ...grants])]
+      const encoded = withEncodedKey(wrong)
+      throw new InvalidArgumentError(encoded === undefined ? GRANT_HINT : `Write ${encoded}.`)
     },
   )
 }

@@ -4,12 +4,7 @@ import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/gr
 import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
-import {
-  chosenSelection,
-  selectionQuery,
-  withSelectionOptions,
-  type SelectionOptions,
-} from '../../client/selection.ts'
+import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
@@ -116,7 +111,7 @@ async function show(run: GroupRun): Promise<void> {
 async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): Promise<void> {
   const { mode, from, config } = run
   const chosen = chosenSelection(run)
-  const { key: keys, keyPrefix: keyPrefixes, filter } = selectionQuery(chosen)
+  const { key: keys, keyPrefix: keyPrefixes, filter } = chosen ?? {}
   const selection = chosen && given({ keys, keyPrefixes, filter })
   checkSettings(config ?? {})
   const params = { path: groupPath(run) }

@@ -39,7 +39,7 @@ function hintsFor({ topic, name }: NamedGroup): Readonly<Record<string, string>>
   return {
     'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
     'group-not-found': `To see the groups: synod group list ${topic}`,
-    'group-config-differs': `The mode is fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
+    'group-config-differs': `The mode and the selection are fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
     'not-found': `To see the members: synod group show ${topic} ${name}`,
     'invalid-offset': `A position is ${POSITIONS}.`,
     'offset-out-of-range': 'Use a lower offset, or latest.',
