@@ -20,7 +20,7 @@ async function answer({ method, url }) {
   const { pathname, searchParams } = new URL(url, 'http://shop')
   const key = encodeKey(searchParams.get('customer') ?? '') // a real shop takes the customer from its own login
   if (method === 'POST' && pathname === '/token') {
-    const { token } = await post('/v1/tokens', { subject: key, grants: [`read:orders/${key}`], expiresInMs: 600_000 })
+    const { token } = await post('/v1/tokens', { grants: [`read:orders/${key}`], expiresInMs: 600_000 })
     return JSON.stringify({ synod: SYNOD_URL, token })
   }
   if (method === 'POST' && pathname === '/order')
