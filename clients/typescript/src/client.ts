@@ -312,7 +312,7 @@ export function subscribe(
   options: Omit<SubscribeOptions, 'key'> & AccessOptions & Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<SynodRecord, void, void> {
   return subscribeRecords(
-    { ...options, key: undefined, access: new Access(options) },
+    { ...checked(options, OPTIONS.subscribeAlone), key: undefined, access: new Access(options) },
     new Reachability(options.urls, options.onWarning),
   )
 }

@@ -27,6 +27,7 @@ export const OPTIONS = {
   readPage: [...SELECTION, 'order', 'from', 'cursor', 'limit', 'waitMs', ...READ],
   stream: [...SELECTION, 'from', 'partition', 'follow', 'onOpen', ...READ],
   subscribe: FEED,
+  subscribeAlone: ['urls', 'topic', 'token', 'caFile', 'certFile', 'keyFile', 'tls', 'onWarning', ...FEED],
   subscribeBatches: ['limit', 'waitMs', ...FEED],
   get: ['consistency', ...READ],
   put: ['ifMatch', 'ifAbsent', 'contentType', 'headers', ...WRITE],
