@@ -63,7 +63,7 @@ test('synod topic', async (t) => {
   })
 
   await t.test('erases keys and waits, and names a key that is not base64 only by its place', async (t) => {
-    const { name, run, put } = await scene(t)
+    const { name, direct: run, put } = await scene(t)
     await put(...['ada', 'bob', 'cy', 'ada'].map((key) => ({ key, text: 'x' })))
     assert.match(
       await run(`topic erase ${name} YWRh --key Ym9i --base64`),

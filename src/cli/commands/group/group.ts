@@ -134,7 +134,7 @@ function checkSettings(config: object): void {
     })
   const problem = groupSettings.boundsProblem(config)
   if (problem === undefined) return
-  const unit = problem.field.endsWith('Ms') ? ' The unit is milliseconds: write 10000 for 10 seconds.' : ''
+  const unit = problem.field.endsWith('Ms') ? ' Write milliseconds, or a duration such as 10s or 5m.' : ''
   throw new CommandError(EXIT.usage, problem.detail, { hint: `${problem.hint}${unit}` })
 }
 
