@@ -97,7 +97,7 @@ async function bundleScripts() {
   const files = new Map(
     [parts, page, docs]
       .flatMap(({ outputFiles }) => outputFiles)
-      .map(({ path, contents }) => [basename(path), gzipSync(contents)]),
+      .map(({ path, contents }) => [basename(path), gzipSync(contents, { level: 9 })]),
   )
   // The console never loads the files that only the documentation uses.
   const total = [parts, page]

@@ -724,7 +724,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string
@@ -2280,7 +2280,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string

@@ -1093,7 +1093,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string
@@ -1822,7 +1822,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string
@@ -2787,6 +2787,9 @@ components:
           maximum: 9007199254740991
           description: The number of retained records.
           format: int64
+        hasGaps:
+          type: boolean
+          description: True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
         sizeBytes:
           type: integer
           minimum: 0
@@ -2828,6 +2831,9 @@ components:
           maximum: 9007199254740991
           description: The number of retained records.
           format: int64
+        hasGaps:
+          type: boolean
+          description: True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
         sizeBytes:
           type: integer
           minimum: 0
@@ -2916,6 +2922,9 @@ components:
           maximum: 9007199254740991
           description: Bytes on the leader’s disk.
           format: int64
+        hasGaps:
+          type: boolean
+          description: True if compaction or an erasure may have left offsets without a record. Otherwise omitted.
       required:
         - partition
         - replicas
@@ -3135,7 +3144,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string
@@ -3587,7 +3596,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string
@@ -4607,7 +4616,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          description: The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
           format: int64
         timestamp:
           type: string

@@ -7,7 +7,7 @@ import type { Schemas } from '../api/types.ts'
 import { Meter } from '../ui/charts.tsx'
 import { Button } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
-import { brokersText, countText, durationText } from '../ui/format.ts'
+import { brokersText, countText, durationText, plural } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { operationText } from '../ui/operation-text.ts'
 import { Loaded } from '../ui/states.tsx'
@@ -38,39 +38,53 @@ function concerns({ broker, replicas }: Operation, id: string): boolean {
 
 /** The operations of the cluster, or of one broker. */
 export function Operations({ query, broker }: { query: Query<Operation[]>; broker?: string }) {
-  const [cancelled, setCancelled] = useState<Operation>()
-  const onClose = (): void => {
-    setCancelled(undefined)
-    query.reload()
-  }
   return (
     <Section title="Operations">
       <Loaded query={query} lines={1}>
         {(all) => {
           const own = all.filter((operation) => broker === undefined || concerns(operation, broker))
-          const runningCount = own.filter(({ state }) => state === 'running').length
           return own.length === 0 ? (
-            <p class="muted">None lately. Drains, removals and moves of partitions appear here.</p>
+            <p class="muted">None lately. Drains, removals, moves of partitions and erasures appear here.</p>
           ) : (
-            <table class="operation-table">
-              <thead>
-                <tr>
-                  <th>Operation</th>
-                  <th class="progress">Progress</th>
-                  <th class="number wide-only">Started</th>
-                  <th class="number wide-only">Duration</th>
-                  <td />
-                </tr>
-              </thead>
-              <tbody>
-                {own.slice(0, runningCount + ENDED_MAX).map((operation) => (
-                  <Row key={operation.id} operation={operation} onCancel={() => setCancelled(operation)} />
-                ))}
-              </tbody>
-            </table>
+            <OperationTable operations={own} onChanged={() => query.reload()} />
           )
         }}
       </Loaded>
+    </Section>
+  )
+}
+
+export function OperationTable({
+  operations,
+  onChanged,
+}: {
+  operations: Operation[]
+  onChanged: () => void
+}) {
+  const [cancelled, setCancelled] = useState<Operation>()
+  const onClose = (): void => {
+    setCancelled(undefined)
+    onChanged()
+  }
+  const runningCount = operations.filter(({ state }) => state === 'running').length
+  return (
+    <>
+      <table class="operation-table">
+        <thead>
+          <tr>
+            <th>Operation</th>
+            <th class="progress">Progress</th>
+            <th class="number wide-only">Started</th>
+            <th class="number wide-only">Duration</th>
+            <td />
+          </tr>
+        </thead>
+        <tbody>
+          {operations.slice(0, runningCount + ENDED_MAX).map((operation) => (
+            <Row key={operation.id} operation={operation} onCancel={() => setCancelled(operation)} />
+          ))}
+        </tbody>
+      </table>
       {cancelled && (
         <Confirm
           title={`Cancel ${cancelled.id}: ${operationText(cancelled)}`}
@@ -83,23 +97,33 @@ export function Operations({ query, broker }: { query: Query<Operation[]>; broke
           onClose={onClose}
         >
           <p>
-            Replicas that have already moved stay where they are.{' '}
+            {cancelled.kind === 'erase'
+              ? 'This brings no record back, and some may stay on the disks.'
+              : 'Replicas that have already moved stay where they are.'}{' '}
             {cancelled.kind.endsWith('-broker') && 'The broker can receive replicas again.'}
           </p>
         </Confirm>
       )}
-    </Section>
+    </>
   )
 }
 
 function Row({ operation, onCancel }: { operation: Operation; onCancel: () => void }) {
-  const { id, replicas, state, stepsDone, stepsTotal, startedAt, endedAt, problem } = operation
+  const { id, replicas, state, stepsDone, stepsTotal, startedAt, endedAt, problem, keyCount, recordCount } =
+    operation
   const tone = { running: 'attention', failed: 'trouble', done: 'muted', cancelled: 'muted' }[state]
   return (
     <tr>
       <th scope="row">
         {operationText(operation)} {replicas && `to ${brokersText(replicas)}`}{' '}
         <span class="mono faint">{id}</span>
+        {state === 'done' && !!keyCount && (
+          <p class="small muted">
+            {recordCount
+              ? `At least ${plural(recordCount, 'record')} erased.`
+              : 'No erased record was counted. Check the spelling of the keys.'}
+          </p>
+        )}
         {problem && <p class={`small ${tone}`}>{problem}</p>}
       </th>
       <td>

@@ -16,6 +16,7 @@ import { StateName } from '../ui/verdict.tsx'
 import { ChangeDialog, type Change } from './changes.tsx'
 import { Jobs } from './jobs.tsx'
 import { Members, Partitions } from './partitions.tsx'
+import { Selection } from './selection.tsx'
 import { Settings } from './settings.tsx'
 import { hasWorkers, memberEvents } from './state.ts'
 import { addressOf, useGroup, type LoadedGroup } from './use-group.ts'
@@ -46,7 +47,14 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
           ['Consumer groups', `${ROOT}groups`],
           [topic, topicLink(topic, { tab: 'groups' })],
         ]}
-        lead={group && <Lead verdict={query.problem ? OUT_OF_DATE : group.verdict} />}
+        lead={
+          group && (
+            <>
+              <Lead verdict={query.problem ? OUT_OF_DATE : group.verdict} />
+              {group.selection && <Selection {...group.selection} />}
+            </>
+          )
+        }
       >
         {group && (
           <div class="row">
@@ -170,7 +178,8 @@ function Workers({ group }: { group: LoadedGroup }) {
       {!hasWorkers(group) && (
         <>
           <p>
-            This command runs your program for each record of <a href={topicLink(topic)}>{topic}</a>:
+            This command runs your program for each {group.selection && 'selected '}record of{' '}
+            <a href={topicLink(topic)}>{topic}</a>:
           </p>
           <CodeLine
             code={`synod work ${topic} --group ${name} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}

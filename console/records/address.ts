@@ -1,5 +1,6 @@
 import { isCompacted } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
+import { hasGapsIn } from '../ui/loss.ts'
 import type { TailQuery, TailView } from './tail/messages.ts'
 import type { RecordPosition } from './tail/record-stream.ts'
 import { parseFilter } from '../../src/base/filter/parse.ts'
@@ -13,7 +14,10 @@ const COLUMNS_MAX = 24
  * `from` and `to` are start positions of the API.
  */
 
-export function queryIn({ name: topic, config }: Schemas['Topic'], view: URLSearchParams): TailQuery {
+export function queryIn(
+  { name: topic, config, partitions }: Schemas['Topic'],
+  view: URLSearchParams,
+): TailQuery {
   const partition = /^\d{1,5}$/.exec(view.get('partition') ?? '')?.[0]
   const filter = view.get('filter')?.trim() ?? ''
   const from = view.get('from') ?? undefined
@@ -23,7 +27,7 @@ export function queryIn({ name: topic, config }: Schemas['Topic'], view: URLSear
     from,
     to: from === undefined ? undefined : (view.get('to') ?? undefined),
     key: view.get('key') ?? '',
-    isCompacted: isCompacted(config),
+    hasGaps: isCompacted(config) || hasGapsIn(partitions),
     filter: 'terms' in parseFilter(filter) ? filter : '',
     clock: view.get('clock') === 'producer' ? 'producer' : 'stored',
   }

@@ -56,7 +56,7 @@ export function FilterField() {
           aria-label="Filter"
           aria-describedby="filter-help"
           aria-invalid={mistake !== undefined}
-          placeholder="Filter, such as delay>60"
+          placeholder="Filter: delay>60"
           autocomplete="off"
           autocapitalize="off"
           spellcheck={false}

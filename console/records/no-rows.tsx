@@ -11,6 +11,7 @@ import { scopeText } from './range.ts'
 import { isSearch, timeIn, type Reasons, type TailQuery } from './tail/messages.ts'
 import type { TailControl } from './use-tail.ts'
 import type { Miss } from './values/misses.ts'
+import { prefixTerm } from './values/terms.ts'
 
 /** An empty list says where it has looked, why it found nothing there, and where else to look. */
 export function NoRows({ tail: { snapshot, query, isLive } }: { tail: TailControl }) {
@@ -50,6 +51,11 @@ export function NoRows({ tail: { snapshot, query, isLive } }: { tail: TailContro
       )}
       {isLive && <p class="muted">New records appear here if they match.</p>}
       <div class="row">
+        {key !== '' && (
+          <Button onClick={() => setView({ key: undefined, filter: `${filter} ${prefixTerm(key)}`.trim() })}>
+            Search for keys that begin like this
+          </Button>
+        )}
         {isTimed && clock === 'stored' && (
           <Button onClick={() => setView({ clock: 'producer' })}>Use the producer’s time</Button>
         )}

@@ -16,7 +16,7 @@ export function Progress({ tail, older }: { tail: TailControl; older: number }) 
     tail.change({ wanted: (history ?? snapshot).found + PAGE_ROWS, ...(!isLive && { isStopped: false }) })
   // Without a filter, the index finds the records of a key, so their number says nothing about the way to go.
   const done =
-    history === undefined ? received : query.filter === '' || query.isCompacted ? undefined : history.scanned
+    history === undefined ? received : query.filter === '' || query.hasGaps ? undefined : history.scanned
   return (
     <div class="records-progress small muted">
       <p class="grow">
@@ -62,7 +62,7 @@ function liveText(
   if (isSearch(query) && history !== undefined) {
     const { isDone, scanned } = history
     const part =
-      query.isCompacted || query.filter === ''
+      query.hasGaps || query.filter === ''
         ? plural(scanned, 'record')
         : `${countText(Math.min(scanned, older))} of ${plural(older, 'record')}`
     parts.unshift(isDone ? 'All records searched' : `${part} searched from the newest`)
@@ -76,7 +76,7 @@ function liveText(
 function readText(snapshot: Snapshot, query: TailQuery, isScan: boolean): string {
   const { phase, received, matched, found, total, skipped, dropped, length } = snapshot
   const isPart = received + skipped < total
-  const all = `${isPart && query.isCompacted ? 'at most ' : ''}${plural(Math.max(total, received), 'record')}`
+  const all = `${isPart && query.hasGaps ? 'up to ' : ''}${plural(Math.max(total, received), 'record')}`
   const parts = isScan
     ? [searchedText(query, received, total), `${countText(matched)} found${isPart ? ' so far' : ''}`]
     : [`${found < total ? `${countText(found)} of ${all}` : all} read`]

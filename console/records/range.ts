@@ -35,9 +35,9 @@ export function rangeText({ from, to }: TailQuery): string {
   return `${start} to ${dayText(toMs) === dayText(fromMs) ? clock(toMs) : text(to, toMs)}`
 }
 
-/** The counts are of offsets, which a compacted topic has far more of than records. */
-export function searchedText({ isCompacted }: TailQuery, count: number, total: number): string {
-  if (isCompacted)
+/** The counts are of offsets, and with gaps there can be far fewer records. */
+export function searchedText({ hasGaps }: TailQuery, count: number, total: number): string {
+  if (hasGaps)
     return count < total ? `${Math.floor((100 * count) / total)}% searched` : 'All records searched'
   return `${count < total ? `${countText(count)} of ${plural(total, 'record')}` : plural(count, 'record')} searched`
 }

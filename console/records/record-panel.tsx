@@ -14,7 +14,7 @@ import { countText, plural, UNKNOWN } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { partitionLink, recordLink } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
-import { ProblemNote, Waiting } from '../ui/states.tsx'
+import { Empty, ProblemNote, Waiting } from '../ui/states.tsx'
 import { dateTimeText } from '../ui/time.ts'
 import { Actions, type FieldActions } from './json-lines.tsx'
 import { draftOf } from './produce/draft.ts'
@@ -54,6 +54,7 @@ export function RecordPanel({ topic, position, actions, onClose }: RecordPanelPr
     setView({ as: notation === shown?.notations[0] ? undefined : notation }, { replace: true })
   }
   const shown = update && 'record' in update ? update : undefined
+  const problem = update && 'problem' in update ? update.problem : undefined
   const record = useMemo(() => shown?.record, [shown === undefined])
   const { partition, offset } = position
   const isAhead = offset === topic.partitions[partition]?.highWatermark
@@ -92,16 +93,46 @@ export function RecordPanel({ topic, position, actions, onClose }: RecordPanelPr
         </>
       ) : (
         <div class="record-value">
-          {update && 'problem' in update ? (
-            <ProblemNote problem={update.problem} />
-          ) : isAhead ? (
-            <p class="record-ahead muted">The next record of this partition will appear here.</p>
-          ) : (
-            <Waiting />
-          )}
+          <NoRecord problem={problem} position={position} isAhead={isAhead} />
         </div>
       )}
     </aside>
+  )
+}
+
+function NoRecord({
+  problem,
+  position: { partition, offset },
+  isAhead,
+}: {
+  problem: Problem | undefined
+  position: RecordPosition
+  isAhead: boolean
+}) {
+  return problem?.code === 'record-removed' ? (
+    <Empty title="This record is gone">
+      <p class="muted">Compaction or an erasure has removed it. The other records keep their offsets.</p>
+      <Button
+        onClick={() =>
+          setView({
+            at: undefined,
+            key: undefined,
+            filter: undefined,
+            to: undefined,
+            partition,
+            from: offset,
+          })
+        }
+      >
+        Read the records after it
+      </Button>
+    </Empty>
+  ) : problem ? (
+    <ProblemNote problem={problem} />
+  ) : isAhead ? (
+    <p class="record-ahead muted">The next record of this partition will appear here.</p>
+  ) : (
+    <Waiting />
   )
 }
 

@@ -1,5 +1,7 @@
 import type { ComponentType } from 'preact'
+import { Overview } from '../overview/overview.tsx'
 import type { ScreenProps } from '../ui/router.ts'
+import { LoginReturn } from './login-return.tsx'
 
 export interface Screen {
   /** Matches the path after /console/. */
@@ -9,10 +11,11 @@ export interface Screen {
   readonly isStandalone?: true
 }
 
+// The overview comes with the shell. As a file of its own, it would split the shared code into many small ones.
 const clusterScreens = () => import('./cluster-screens.ts')
 
 export const SCREENS: readonly Screen[] = [
-  { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
+  { path: /^$/, load: () => Promise.resolve(Overview) },
   { path: /^topics$/, load: async () => (await clusterScreens()).TopicList },
   { path: /^topics\/([^/]+)$/, load: async () => (await clusterScreens()).Topic },
   {
@@ -27,11 +30,11 @@ export const SCREENS: readonly Screen[] = [
   {
     path: /^login\/([^/]+)$/,
     isStandalone: true,
-    load: async () => (await import('./login-return.tsx')).LoginReturn,
+    load: () => Promise.resolve(LoginReturn),
   },
   {
     path: /^learn(?:\/([1-9]))?$/,
     isStandalone: true,
-    load: async () => (await import('../learn/learn.tsx')).Learn,
+    load: async () => (await import('./learn-screen.ts')).Learn,
   },
 ]

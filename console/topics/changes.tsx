@@ -14,7 +14,7 @@ import { go } from '../ui/router.ts'
 import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { PartitionsField } from './create-topic.tsx'
-import { startsCompaction, warningOf } from './sentences.ts'
+import { startsCompaction, warningOf, whyUnused } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 interface ChangeProps {
@@ -28,7 +28,7 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: ke
   const isChanged = value !== before && mistakeIn(name, value) === undefined
   const config = { [name]: isChanged ? value : before }
   const after = { ...topic.config, ...config }
-  const warning = warningOf(topic.config, after)
+  const warning = warningOf(topic.config, after) ?? whyUnused(name, after)
   const deletes = loweredLimits(topic.config, after) !== undefined
   const loss = useLoss(topic.name, deletes ? { kind: 'settings', config } : undefined, clusterNowMs)
   return (

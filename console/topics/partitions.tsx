@@ -1,13 +1,12 @@
 import { useState } from 'preact/hooks'
-import { isCompacted } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
-import { bytesText, countText, UNKNOWN } from '../ui/format.ts'
+import { boundText, bytesText, countText, UNKNOWN } from '../ui/format.ts'
 import { partitionLink } from '../ui/links.ts'
 import { recordsIn } from '../ui/loss.ts'
 import { PAGE_SIZE, Pager } from '../ui/pager.tsx'
 
-export function Partitions({ topic: { name, partitions, config } }: { topic: Schemas['Topic'] }) {
+export function Partitions({ topic: { name, partitions } }: { topic: Schemas['Topic'] }) {
   const [page, setPage] = useState(0)
   const recordsMax = Math.max(1, ...partitions.map((partition) => recordsIn(partition) ?? 0))
   return (
@@ -19,7 +18,7 @@ export function Partitions({ topic: { name, partitions, config } }: { topic: Sch
             <th>Leader</th>
             <th class="wide-only">Replicas</th>
             <th>In sync</th>
-            <th class="number">{isCompacted(config) ? 'Records, at most' : 'Records'}</th>
+            <th class="number">Records</th>
             <td class="share wide-only" />
             <th class="number wide-only">First offset</th>
             <th class="number wide-only">Next offset</th>
@@ -67,7 +66,7 @@ function Row({
       <td class={behind.length > 0 ? 'attention' : 'muted'}>
         {inSync === undefined ? UNKNOWN : `${replicas.length - behind.length} of ${replicas.length}`}
       </td>
-      <td class="number">{countText(records)}</td>
+      <td class="number">{boundText(records, state.hasGaps)}</td>
       <td class="share wide-only">
         <svg class={hueOf(leader)} aria-hidden="true">
           <rect width={`${(100 * (records ?? 0)) / recordsMax}%`} height="8" rx="2" />

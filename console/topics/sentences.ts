@@ -2,7 +2,7 @@ import { inSyncNeeded } from '../../src/base/majority.ts'
 import { hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
-import { limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'
+import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'
 import { amountText } from '../ui/settings/units.ts'
 
 /** forever, 7 days or 1 GB, latest per key, or latest per key, 7 days */
@@ -18,6 +18,17 @@ function limitsText(config: TopicConfig): string {
     ...(bytes === Infinity ? [] : [amountText('retentionBytes', bytes)]),
   ]
   return limits.join(' or ')
+}
+
+/** Why a setting does nothing, given the others. */
+export function whyUnused(name: keyof TopicConfig, config: TopicConfig): string | undefined {
+  const { cleanup, onFull } = config
+  const keepsAll = cleanup === 'none' || cleanup === 'compact'
+  const isUnused = /^(compact|tombstone)/.test(name)
+    ? !isCompacted(config)
+    : keepsAll && (name === 'retentionMs' || (name === 'retentionBytes' && onFull === 'trim'))
+  if (!isUnused) return undefined
+  return `No effect while cleanup is ${cleanup}${name === 'retentionBytes' ? ' and onFull is trim' : ''}.`
 }
 
 /** What a change would destroy or stop, if anything. */
@@ -61,13 +72,12 @@ function limitsWarning(before: TopicConfig, after: TopicConfig): string | undefi
 }
 
 /** 25,473 records in 6 partitions, 2.7 MB */
-function contentsText({ partitions, config }: Schemas['Topic']): string {
+function contentsText({ partitions }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where
   const records = partitions.reduce((sum, partition) => sum + recordsIn(partition)!, 0)
   const bytes = partitions.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0)
-  // Compaction leaves gaps between the offsets.
-  const bound = isCompacted(config) && records > 0 ? 'Up to ' : ''
+  const bound = hasGapsIn(partitions) && records > 0 ? 'Up to ' : ''
   return `${bound}${plural(records, 'record')} in ${where}${records === 0 ? '' : `, ${bytesText(bytes)}`}`
 }
 

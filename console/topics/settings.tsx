@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { hasKeyIndex, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
+import { hasKeyIndex, isCompacted, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
@@ -8,6 +8,8 @@ import { Row, SettingRow, SettingsTable } from '../ui/settings/table.tsx'
 import { settingOf } from '../ui/settings/values.ts'
 import { dateTimeText } from '../ui/time.ts'
 import { AddPartitions, ChangeSetting, DeleteTopic } from './changes.tsx'
+import { Erasures } from './erasures.tsx'
+import { whyUnused } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 type SettingName = keyof TopicConfig
@@ -35,14 +37,18 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
       {text}
     </Button>
   )
-  const settingRow = (name: SettingName) => (
-    <SettingRow
-      name={name}
-      value={topic.config[name]}
-      needs={needs}
-      onChange={() => setOpen({ subject: name, topic })}
-    />
-  )
+  const settingRow = (name: SettingName) => {
+    const isImplied = name === 'keyIndex' && isCompacted(topic.config)
+    return (
+      <SettingRow
+        name={name}
+        value={isImplied || topic.config[name]}
+        note={isImplied ? `Because cleanup is ${topic.config.cleanup}.` : whyUnused(name, topic.config)}
+        needs={needs}
+        onChange={isImplied ? undefined : () => setOpen({ subject: name, topic })}
+      />
+    )
+  }
   const { length } = topic.partitions
   const partitionsRow = (
     <Row
@@ -64,6 +70,7 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
           {topicSettings.names.filter((name) => groupOf(name) === title).map(settingRow)}
         </SettingsTable>
       ))}
+      <Erasures topic={topic.name} />
       <Section title="Delete this topic">
         <div class="row">
           <p class="grow muted">

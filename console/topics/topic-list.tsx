@@ -72,9 +72,10 @@ function useTopicPages(search: string, sort: Order) {
 function Totals({ totals }: { totals: Schemas['TopicTotals'] | undefined }) {
   // A blank line keeps the search field in place while the user types.
   if (!totals?.topics) return <br />
-  const { records, partitions, sizeBytes, recordsPerSecond, missingPartitions } = totals
+  const { records, hasGaps, partitions, sizeBytes, recordsPerSecond, missingPartitions } = totals
   return (
     <>
+      {hasGaps && 'Up to '}
       {plural(records, 'record')} in {plural(partitions, 'partition')}, {bytesText(sizeBytes)}.{' '}
       {recordsPerSecond > 0 && `${decimalText(recordsPerSecond)} records arrive per second. `}
       {missingPartitions > 0 && (

@@ -4,7 +4,7 @@ import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { LeaderCells } from '../ui/brokers.tsx'
 import { Spark } from '../ui/charts.tsx'
-import { bytesText, countText, decimalText, durationText } from '../ui/format.ts'
+import { boundText, bytesText, decimalText, durationText } from '../ui/format.ts'
 import { topicLink } from '../ui/links.ts'
 import { rateSeries } from '../ui/rate-series.ts'
 import { retentionText } from './sentences.ts'
@@ -25,7 +25,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
             {history ? `Last ${durationText(history.toMs - history.fromMs)}` : 'Recently'}
           </th>
           <th class="number">Records/s</th>
-          <th class="number">Records</th>
+          <th class="number count">Records</th>
           <th class="number wide-only">Size</th>
           <th class="number wide-only">Retention</th>
         </tr>
@@ -48,7 +48,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
               <td class={stats?.recordsPerSecond ? 'number' : 'number faint'}>
                 {decimalText(stats?.recordsPerSecond)}
               </td>
-              <td class="number">{countText(stats?.records)}</td>
+              <td class="number">{boundText(stats?.records, stats?.hasGaps)}</td>
               <td class="number wide-only">{bytesText(stats?.sizeBytes)}</td>
               <td class="number wide-only muted">{retentionText(config)}</td>
             </tr>

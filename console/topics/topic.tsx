@@ -1,6 +1,8 @@
 import type { ComponentType } from 'preact'
+import { hasKeyIndex } from '../../src/base/topic-settings.ts'
 import { fullBrokers } from '../api/cluster.ts'
 import { TopicGroups } from '../groups/group-list.tsx'
+import { LatestValues } from '../records/latest-values.tsx'
 import { Produce } from '../records/produce/produce.tsx'
 import { Records } from '../records/records.tsx'
 import { PageHead } from '../ui/layout.tsx'
@@ -16,23 +18,28 @@ interface Tab {
   /** The value of `tab` in the fragment. The first tab needs none. */
   readonly id?: string
   readonly title: string
+  /** For phones, so that all tabs fit. */
+  readonly short?: string
   readonly Content: ComponentType<{ topic: LoadedTopic; onChanged: () => void }>
 }
 
 const TABS: readonly Tab[] = [
   { title: 'Records', Content: Records },
 
+  { id: 'values', title: 'Latest values', short: 'Values', Content: LatestValues },
+
   { id: 'partitions', title: 'Partitions', Content: Partitions },
 
-  { id: 'groups', title: 'Consumer groups', Content: TopicGroups },
+  { id: 'groups', title: 'Consumer groups', short: 'Groups', Content: TopicGroups },
 
   { id: 'settings', title: 'Settings', Content: Settings },
 ]
 
 export function Topic({ params: [name = ''] }: ScreenProps) {
   const query = useTopic(name)
-  const tab = TABS.find(({ id }) => id === view.value.get('tab')) ?? TABS[0]!
   const topic = query.data
+  const tabs = TABS.filter(({ id }) => id !== 'values' || (topic && hasKeyIndex(topic.config)))
+  const tab = tabs.find(({ id }) => id === view.value.get('tab')) ?? TABS[0]!
   return (
     <>
       <PageHead title={name} trail={[['Topics', `${ROOT}topics`]]} lead={topic && <Summary topic={topic} />}>
@@ -40,9 +47,10 @@ export function Topic({ params: [name = ''] }: ScreenProps) {
       </PageHead>
       {topic && (
         <nav class="tabs" aria-label="Views of this topic">
-          {TABS.map(({ id, title }) => (
+          {tabs.map(({ id, title, short = title }) => (
             <a href={topicLink(name, { tab: id })} aria-current={id === tab.id ? 'page' : undefined}>
-              {title}
+              <span class="wide-only">{title}</span>
+              <span class="phone-only">{short}</span>
             </a>
           ))}
         </nav>

@@ -15,6 +15,11 @@ export function countText(count: number | undefined): string {
   return count === undefined ? UNKNOWN : WHOLE.format(count)
 }
 
+/** A number of offsets as one of records: 18, or with gaps, up to 18 */
+export function boundText(count: number | undefined, hasGaps: boolean | undefined): string {
+  return `${hasGaps && count ? 'up to ' : ''}${countText(count)}`
+}
+
 /** 0, 2.5, 61: one decimal, but only where it matters. */
 export function decimalText(value: number | undefined): string {
   if (value === undefined || value === 0 || value >= 9.95) return countText(value)
@@ -26,12 +31,12 @@ export function plural(count: number, noun: string, nouns = `${noun}s`): string 
   return `${countText(count)} ${count === 1 ? noun : nouns}`
 }
 
-/** 88 B, 2.7 MB */
+/** 88 B, 2.7 MB, with a space at which no line breaks. */
 export function bytesText(bytes: number | undefined): string {
   if (bytes === undefined) return UNKNOWN
   let unit = 0
   while (bytes >= 999.5 * 1_000 ** unit && unit < BYTE_UNITS.length - 1) unit++
-  return `${unit === 0 ? bytes : decimalText(bytes / 1_000 ** unit)} ${BYTE_UNITS[unit]}`
+  return `${unit === 0 ? bytes : decimalText(bytes / 1_000 ** unit)}\u00a0${BYTE_UNITS[unit]}`
 }
 
 /** 9.1 ms, 381 ms, 2.5 s, 40 s, 3 min, 7 days */

@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import { isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
+import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Problem, Schemas } from '../api/types.ts'
-import { isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
+import { hasGapsIn, isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
 
 const REFRESH_MS = 3_000
 
@@ -28,7 +28,7 @@ export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: ()
   const path = { topic }
   const load = async (signal: AbortSignal): Promise<Loss> => {
     const found = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
-    return { ...(await count(found, signal)), hasGaps: isCompacted(found.config) }
+    return { ...(await count(found, signal)), hasGaps: hasGapsIn(found.partitions) }
   }
   const count = async ({ partitions, config }: Schemas['Topic'], signal: AbortSignal): Promise<Loss> => {
     if (deletion?.kind === 'trim') {

@@ -13,7 +13,7 @@ export interface Loss {
   readonly precision?: 'about' | 'up to'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
-  /** The counts are of offsets, and compaction has removed some of their records. */
+  /** The counts are of offsets, and compaction or an erasure may have removed some of their records. */
   readonly hasGaps?: boolean
 }
 
@@ -36,6 +36,9 @@ export function loweredLimits(before: TopicConfig, after: TopicConfig) {
 export function recordsIn({ logStart, highWatermark }: Partition): number | undefined {
   return logStart === undefined || highWatermark === undefined ? undefined : highWatermark - logStart
 }
+
+export const hasGapsIn = (partitions: readonly Partition[]): boolean =>
+  partitions.some(({ hasGaps }) => hasGaps)
 
 /** `share` says how many of a partition's records go. */
 export function lossIn(
@@ -76,7 +79,7 @@ export function lossText(loss: Loss): string {
   const { count, total, precision, unknownCount, hasGaps } = loss
   if (isHarmless(loss)) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
   if (unknownCount > 0) {
-    const known = count === 0 ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
+    const known = count === 0 || hasGaps ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
     return `This ${known}: ${plural(unknownCount, 'partition')} cannot be counted now.`
   }
   if (hasGaps === true) return `This deletes up to ${plural(count, 'record')}.`

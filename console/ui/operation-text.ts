@@ -1,6 +1,7 @@
 import type { Schemas } from '../api/types.ts'
+import { plural } from './format.ts'
 
-export function operationText({ kind, broker, topic, partition }: Schemas['Operation']): string {
+export function operationText({ kind, broker, topic, partition, keyCount }: Schemas['Operation']): string {
   return {
     'move-replicas': `Moving the replicas of ${topic}/${partition}`,
     'drain-broker': `Draining broker ${broker}`,
@@ -10,6 +11,8 @@ export function operationText({ kind, broker, topic, partition }: Schemas['Opera
     'unsafe-recover': 'Recovering from a lost majority',
     'restore-replicas': 'Restoring missing replicas',
     rebalance: 'Rebalancing the brokers',
-    erase: `Erasing records of ${topic} from the disks`,
+    erase: keyCount
+      ? `Erasing ${plural(keyCount, 'key')} of ${topic}`
+      : `Purging what was deleted from ${topic}`,
   }[kind]
 }

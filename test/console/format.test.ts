@@ -5,14 +5,10 @@ import { bytesText, decimalText, durationText } from '../../console/ui/format.ts
 import { fragmentOf } from '../../console/ui/links.ts'
 
 test('a number changes its unit before it would round to 1,000', () => {
-  assert.deepEqual([0, 999, 1_000, 999_499, 999_500, 83e9].map(bytesText), [
-    '0 B',
-    '999 B',
-    '1.0 kB',
-    '999 kB',
-    '1.0 MB',
-    '83 GB',
-  ])
+  assert.deepEqual(
+    [0, 999, 1_000, 999_499, 999_500, 83e9].map((bytes) => bytesText(bytes).replace('\u00a0', ' ')),
+    ['0 B', '999 B', '1.0 kB', '999 kB', '1.0 MB', '83 GB'],
+  )
   assert.deepEqual([9.14, 381, 999.6, 2_500, 40_000, 900_000, 7 * 86_400_000].map(durationText), [
     '9.1 ms',
     '381 ms',

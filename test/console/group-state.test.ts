@@ -43,7 +43,14 @@ test('a job shows its value exactly, and says why there is none', () => {
   )
   assert.deepEqual(
     items.map(({ note, valueText }) => note ?? valueText),
-    ['{"id":12345678901234567890}', '[ 1]', 'binary, 2 B', '', 'tombstone', 'you may not read this topic'],
+    [
+      '{"id":12345678901234567890}',
+      '[ 1]',
+      'binary, 2\u00a0B',
+      '',
+      'tombstone',
+      'you may not read this topic',
+    ],
   )
 })
 

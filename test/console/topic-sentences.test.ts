@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { stoppedText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
+import { stoppedText, summaryOf, warningOf, whyUnused } from '../../console/topics/sentences.ts'
 import { isHarmless, lossAtLimits, lossIn, lossText } from '../../console/ui/loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 
 const WEEK_MS = 7 * 86_400_000
-const LED = { leader: '1', logStart: 5, highWatermark: 1_005, sizeBytes: 1_500 }
+const LED = { leader: '1', logStart: 5, highWatermark: 1_005, sizeBytes: 1_500, hasGaps: false }
 const configOf = (change: Partial<TopicConfig>) => ({ ...DEFAULT_TOPIC_CONFIG, ...change })
 
 function topicOf(states: readonly Partial<typeof LED>[], change: Partial<TopicConfig> = {}) {
@@ -33,7 +33,7 @@ test('a number outside its bounds is explained in the same units', () => {
 
 test('the summary names only limits that delete records, and no sum that is unknown', () => {
   const kept = (change: Partial<TopicConfig>) => summaryOf(topicOf([{}], change))
-  assert.equal(summaryOf(topicOf([LED, LED])), '2,000 records in 2 partitions, 3.0 kB, kept forever.')
+  assert.equal(summaryOf(topicOf([LED, LED])), '2,000 records in 2 partitions, 3.0\u00a0kB, kept forever.')
   assert.equal(summaryOf(topicOf([LED, {}])), '2 partitions, kept forever.')
   assert.equal(
     kept({ retentionMs: WEEK_MS, retentionBytes: 1e9 }),
@@ -46,10 +46,10 @@ test('the summary names only limits that delete records, and no sum that is unkn
 
 test('a compacted topic says what it keeps, and a change to compaction or the index warns', () => {
   const summary = (cleanup: TopicConfig['cleanup']) =>
-    summaryOf(topicOf([LED], { cleanup, retentionMs: WEEK_MS }))
+    summaryOf(topicOf([{ ...LED, hasGaps: true }], { cleanup, retentionMs: WEEK_MS }))
   assert.equal(
     summary('compact'),
-    'Up to 1,000 records in 1 partition, 1.5 kB. The latest record of each key is kept forever.',
+    'Up to 1,000 records in 1 partition, 1.5\u00a0kB. The latest record of each key is kept forever.',
   )
   assert.match(summary('compact-delete'), /of each key is kept for 7 days\.$/)
   const [plain, compacted, indexed] = [
@@ -61,6 +61,10 @@ test('a compacted topic says what it keeps, and a change to compaction or the in
   assert.match(warningOf(indexed, plain)!, /key-index-required/)
   assert.equal(warningOf(compacted, { ...compacted, retentionMs: 1_000, keyIndex: true }), undefined)
   assert.equal(valueText('compactAfterMs', 0), '0 ms')
+  const unused = (config: TopicConfig) => topicSettings.names.filter((name) => whyUnused(name, config))
+  assert.deepEqual(unused(compacted), ['retentionMs', 'retentionBytes'])
+  assert.deepEqual(unused({ ...compacted, onFull: 'reject' }), ['retentionMs'])
+  assert.deepEqual(unused(plain), ['compactAfterMs', 'compactWithinMs', 'tombstoneMs'])
 })
 
 test('partitions without a leader are named', () => {

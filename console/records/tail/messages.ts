@@ -18,7 +18,7 @@ export interface TailQuery {
   readonly key: string
   readonly filter: string
   /** Then a distance between offsets is no number of records. */
-  readonly isCompacted: boolean
+  readonly hasGaps: boolean
   /** The time that orders the partitions' records, and that a range means. */
   readonly clock: 'stored' | 'producer'
 }

@@ -25,8 +25,13 @@ export async function readPage(
     ...(filter !== '' && { filter }),
   })
   const place = partition === undefined ? '' : `/partitions/${partition}`
-  const text = await get(`/v1/topics/${topic}${place}/records?${query}`)
-  const page = JSON.parse(text) as Schemas['TopicPage']
+  return pageOf<Schemas['TopicPage']>(await get(`/v1/topics/${topic}${place}/records?${query}`))
+}
+
+export function pageOf<Body extends { records: Schemas['Record'][] }>(
+  text: string,
+): Omit<Body, 'records'> & Pick<Page, 'records'> {
+  const page = JSON.parse(text) as Body
   const sources = itemSources(memberSources(text).get('records')!)
   return { ...page, records: page.records.map((record, index) => received(record, sources[index]!)) }
 }

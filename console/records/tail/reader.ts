@@ -10,7 +10,7 @@ const BACKLOG = 1_000
 
 /** The last offsets may hold no record of such a query, so a `History` reads backwards instead. */
 export function needsHistory(query: TailQuery): boolean {
-  return query.from === undefined && (isSearch(query) || query.isCompacted)
+  return query.from === undefined && (isSearch(query) || query.hasGaps)
 }
 
 /**

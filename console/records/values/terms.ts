@@ -26,3 +26,8 @@ export function termFor(path: string | undefined, value: string): string {
     ).slice(0, -1)}*"`
   return `${name}:${isBare(value) ? value : quoted(value)}`
 }
+
+/** The term that finds the keys that begin with this text. */
+export function prefixTerm(text: string): string {
+  return termFor(undefined, text).replace(/\*?("?)$/, '*$1')
+}

@@ -23,21 +23,29 @@ interface SettingRowProps {
   name: SettingName
   value: SettingValue
   byDefault?: SettingValue
+  note?: string | undefined
   needs: Need
-  onChange: () => void
+  onChange: (() => void) | undefined
 }
 
 export function SettingRow({
   name,
   value,
   byDefault = settingOf(name).default,
+  note,
   needs,
   onChange,
 }: SettingRowProps) {
   const { isFixed, doc } = settingOf(name)
   return (
-    <Row name={name} doc={doc} value={valueText(name, value)} byDefault={valueText(name, byDefault)}>
-      {!isFixed && (
+    <Row
+      name={name}
+      doc={doc}
+      note={note}
+      value={valueText(name, value)}
+      byDefault={valueText(name, byDefault)}
+    >
+      {!isFixed && onChange && (
         <Button look="small" needs={needs} aria-label={`Change ${name}`} onClick={onChange}>
           Change
         </Button>
@@ -50,11 +58,13 @@ interface RowProps {
   name: string
   doc: string
   value: string
+  /** How other settings affect this one. */
+  note?: string | undefined
   byDefault: string
   children?: ComponentChildren
 }
 
-export function Row({ name, doc, value, byDefault, children }: RowProps) {
+export function Row({ name, doc, value, note, byDefault, children }: RowProps) {
   return (
     <tr>
       <th scope="row">
@@ -70,6 +80,7 @@ export function Row({ name, doc, value, byDefault, children }: RowProps) {
             <p class="small faint phone-only">Default: {byDefault}</p>
           </>
         )}
+        {note && <p class="small muted">{note}</p>}
       </td>
       <td class="wide-only faint">{byDefault}</td>
       <td class="action">{children}</td>

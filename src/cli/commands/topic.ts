@@ -135,6 +135,8 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   output.line(
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
+  if (topic.partitions.some(({ hasGaps }) => hasGaps))
+    output.line('Compaction or an erasure may have left gaps, so there can be fewer records than offsets.')
   output.line(`\n${settingsText(topic.config)}`)
   if (isCompacted(topic.config) && !topic.config.keyIndex)
     output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')
@@ -200,8 +202,7 @@ async function remove(name: string, options: ConfirmedOptions, output: Output): 
   if (options.yes !== true) {
     const topic = await getTopic(options.cluster, name)
     const count = recordCount(topic)
-    // Compaction leaves gaps between the offsets.
-    const bound = isCompacted(topic.config) ? ' or fewer' : ''
+    const bound = topic.partitions.some(({ hasGaps }) => hasGaps) ? ' or fewer' : ''
     const records =
       count === undefined ? 'records, which cannot be counted now' : countText(count, 'record') + bound
     const where = await whichCluster(options.cluster)

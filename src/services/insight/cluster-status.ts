@@ -103,9 +103,10 @@ function followerLags(node: Node): ReadonlyMap<BrokerId, BrokerLag> {
 
 export function describePartitions(topic: Topic, view: ClusterView): readonly PartitionState[] {
   return topic.partitions.map(({ partition, group, replicas }) => {
-    const { logStart, highWatermark, sizeBytes } = view.bestFigures(group) ?? {}
+    const { logStart, highWatermark, sizeBytes, hasGaps } = view.bestFigures(group) ?? {}
     const inSync = view.claims(group)[0]?.inSync
-    return { partition, leader: view.leader(group), replicas, inSync, logStart, highWatermark, sizeBytes }
+    const figures = { logStart, highWatermark, sizeBytes, ...(hasGaps === true && { hasGaps }) }
+    return { partition, leader: view.leader(group), replicas, inSync, ...figures }
   })
 }
 

@@ -39,6 +39,7 @@ type FiguresRow = readonly [
   recordsPerSecond: number,
   recentRecords: number,
   completeFromMs: number,
+  hasGaps?: boolean,
 ]
 
 /** A replica's statement that it leads. */
@@ -122,7 +123,8 @@ function append<Value>(lists: Map<GroupId, Value[]>, group: GroupId, value: Valu
 
 function parseFigures(broker: BrokerId, row: FiguresRow) {
   const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs] = row
-  return { broker, logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs }
+  const rates = { recordsPerSecond, recentRecords, completeFromMs }
+  return { broker, logStart, highWatermark, sizeBytes, hasGaps: row[6] === true, ...rates }
 }
 
 /** Undefined asks for the leaders, including that of the metadata, without their figures. */
@@ -201,6 +203,7 @@ export class Survey {
       latestRate(runs, nowMs),
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
+      partition.compactionSlot > 0,
     ]
   }
 

@@ -78,7 +78,8 @@ function topicStats(view: ClusterView, topic: Topic): TopicStats {
     stats.recordsPerSecond += Math.max(...replicas.map((replica) => replica.recordsPerSecond))
     stats.recentRecords += Math.max(...replicas.map((replica) => replica.recentRecords))
   }
-  return { ...stats, leaders: topic.partitions.map(({ group }) => view.leader(group)) }
+  const hasGaps = topic.partitions.some(({ group }) => view.bestFigures(group)?.hasGaps)
+  return { ...stats, hasGaps, leaders: topic.partitions.map(({ group }) => view.leader(group)) }
 }
 
 const requestSchema = z.object({

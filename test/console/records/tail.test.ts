@@ -30,7 +30,7 @@ const QUERY = {
   to: undefined,
   key: '',
   filter: '',
-  isCompacted: false,
+  hasGaps: false,
   clock: 'producer',
 } as const
 
@@ -212,7 +212,7 @@ test('the tail of a topic', async (t) => {
       await within(60_000, async () =>
         assert.match(await (await fetch(`${url}/v1/topics/state/records`)).text(), /"n":2\}\}\]/),
       )
-      const query = { topic: 'state', isCompacted: true }
+      const query = { topic: 'state', hasGaps: true }
       const isDone = ({ phase }: Snapshot) => phase === 'following'
       const forwards = await (await openTail(t, url, { ...query, from: 'earliest' })).until(isDone)
       assert.deepEqual([numbersOf(forwards), forwards.total], [[1, 2], 2])

@@ -1963,7 +1963,7 @@ export interface components {
             partition: number;
             /**
              * Format: int64
-             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
              */
             offset: number;
             /**
@@ -2403,7 +2403,7 @@ export interface components {
             partition: number;
             /**
              * Format: int64
-             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
              */
             offset: number;
             /**
@@ -3035,6 +3035,8 @@ export interface components {
              * @description The number of retained records.
              */
             records?: number;
+            /** @description True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted. */
+            hasGaps?: boolean;
             /**
              * Format: int64
              * @description The size of one replica of each partition.
@@ -3068,6 +3070,8 @@ export interface components {
              * @description The number of retained records.
              */
             records: number;
+            /** @description True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted. */
+            hasGaps?: boolean;
             /**
              * Format: int64
              * @description The size of one replica of each partition.
@@ -3126,6 +3130,8 @@ export interface components {
              * @description Bytes on the leader’s disk.
              */
             sizeBytes?: number;
+            /** @description True if compaction or an erasure may have left offsets without a record. Otherwise omitted. */
+            hasGaps?: boolean;
         };
         TopicSpec: {
             /**
@@ -3272,7 +3278,7 @@ export interface components {
             partition: number;
             /**
              * Format: int64
-             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
              */
             offset: number;
             /**
@@ -3565,7 +3571,7 @@ export interface components {
             partition: number;
             /**
              * Format: int64
-             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
              */
             offset: number;
             /**
@@ -4206,7 +4212,7 @@ export interface components {
             partition: number;
             /**
              * Format: int64
-             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             * @description The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
              */
             offset: number;
             /**

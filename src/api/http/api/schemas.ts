@@ -47,7 +47,9 @@ export const topicNameSchema = z
   .openapi({ description: 'The name of a topic.', example: 'orders' })
 
 export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })
-const offsetNumber = count('The position of a record in its partition. Offsets start at 0 and have no gaps.')
+const offsetNumber = count(
+  'The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.',
+)
 
 export const problemSchema = z
   .looseObject({

@@ -53,6 +53,12 @@ const topicListQuery = listQuery.extend({
 
 const sums = {
   records: count('The number of retained records.'),
+  hasGaps: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.',
+    ),
   sizeBytes: count('The size of one replica of each partition.'),
   recordsPerSecond: currentRate,
 }
@@ -176,9 +182,13 @@ function decodePosition(token: string, order: Order): Position {
   return { value: Number(value), name: name! }
 }
 
-function statsJson({ leaders, missingCount, records, sizeBytes, recordsPerSecond }: TopicStats) {
+function statsJson({ leaders, missingCount, records, hasGaps, sizeBytes, recordsPerSecond }: TopicStats) {
   const sums = missingCount > 0 ? {} : { records, sizeBytes, recordsPerSecond: rateJson(recordsPerSecond) }
-  return { leaders: leaders.map((leader) => leader?.toString() ?? null), ...sums }
+  return {
+    leaders: leaders.map((leader) => leader?.toString() ?? null),
+    ...sums,
+    ...(hasGaps && { hasGaps }),
+  }
 }
 
 function totalsJson(all: readonly TopicStats[]) {
@@ -188,6 +198,7 @@ function totalsJson(all: readonly TopicStats[]) {
     partitions: sum(({ leaders }) => leaders.length),
     missingPartitions: sum(({ missingCount }) => missingCount),
     records: sum(({ records }) => records),
+    ...(all.some(({ hasGaps }) => hasGaps) && { hasGaps: true }),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
     recordsPerSecond: rateJson(sum(({ recordsPerSecond }) => recordsPerSecond)),
   }

@@ -60,6 +60,12 @@ const partitionSchema = z
     logStart: count('The first retained offset.').optional(),
     highWatermark: count('The first offset that is not yet readable.').optional(),
     sizeBytes: count('Bytes on the leader’s disk.').optional(),
+    hasGaps: z
+      .boolean()
+      .optional()
+      .describe(
+        'True if compaction or an erasure may have left offsets without a record. Otherwise omitted.',
+      ),
   })
   .openapi('Partition')
 
@@ -209,6 +215,7 @@ async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infe
     logStart: state.logStart,
     highWatermark: state.highWatermark,
     sizeBytes: state.sizeBytes,
+    hasGaps: state.hasGaps,
   }))
   const { name, id, config, createdAtMs } = topic
   return { name, id, partitions, config, createdAt: timeText(createdAtMs) }

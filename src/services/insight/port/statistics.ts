@@ -17,6 +17,8 @@ export interface TopicStats {
   readonly leaders: readonly (BrokerId | undefined)[]
   readonly missingCount: number
   readonly records: number
+  /** If true, `records` is an upper bound. */
+  readonly hasGaps: boolean
   readonly sizeBytes: number
   readonly recordsPerSecond: number
   /** The records of the last 15 minutes. */

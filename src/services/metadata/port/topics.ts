@@ -66,4 +66,6 @@ export interface PartitionState {
   readonly logStart: number | undefined
   readonly highWatermark: number | undefined
   readonly sizeBytes: number | undefined
+  /** Compaction or an erasure may have removed records between the offsets. */
+  readonly hasGaps?: boolean
 }
