@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { parseFilter } from '../../base/filter/parse.ts'
-import { repeated } from '../process/arguments.ts'
+import { collectValues } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { printable } from '../process/text.ts'
 import { given } from './cluster-client.ts'
@@ -14,8 +14,12 @@ export interface SelectionOptions {
 
 export function withSelectionOptions(command: Command): Command {
   return command
-    .option('--key <key>', 'only records with this key; can be repeated', repeated)
-    .option('--key-prefix <prefix>', 'only records whose key begins with this; can be repeated', repeated)
+    .option('--key <key>', 'only records with this key; can be repeated', collectValues)
+    .option(
+      '--key-prefix <prefix>',
+      'only records whose key begins with this; can be repeated',
+      collectValues,
+    )
     .option(
       '--filter <terms>',
       "only records that meet all terms, such as 'total>100 -status:paid'; can be repeated",

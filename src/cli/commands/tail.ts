@@ -115,12 +115,11 @@ export async function tail(name: string, options: TailOptions, output: Output): 
     return
   }
   if (isPattern || selection !== undefined) return subscribe(name, read, cluster, output, print)
-  const topic = await getTopic(cluster, name).catch((error: unknown) => {
-    if (!isProblemWith(error, 'forbidden')) throw error
-  })
-  // A caller with grants for record keys may read the topic, but not its description.
-  if (topic === undefined) return subscribe(name, read, cluster, output, print)
-  const next = parseOffsets(start) ?? (await startOffsets(topic, start, options))
+  const topic = await getTopic(cluster, name).catch(unlessForbidden)
+  const next =
+    topic && (parseOffsets(start) ?? (await startOffsets(topic, start, options).catch(unlessForbidden)))
+  // A caller with grants for record keys may read the topic, but not its description or its offsets.
+  if (topic === undefined || next === undefined) return subscribe(name, read, cluster, output, print)
   // An open stream stays with its topic. A check before opening would miss a topic that is replaced in between.
   const onOpen = () => checkSameTopic(cluster, topic, 'Run the command again to read the new topic.')
   await keepTrying({ seconds: Infinity, note: output.note }, async (onProgress) => {
@@ -131,6 +130,11 @@ export async function tail(name: string, options: TailOptions, output: Output): 
       onProgress()
     }
   })
+}
+
+function unlessForbidden(error: unknown): undefined {
+  if (!isProblemWith(error, 'forbidden')) throw error
+  return undefined
 }
 
 /** A session follows many topics, and its cursor moves past the records that do not match. A stream does neither. */
@@ -167,8 +171,9 @@ async function startOffsets(
   for (const each of topic.partitions) {
     const { partition } = each
     if (options.partition !== undefined && options.partition !== partition) continue
-    // Compaction leaves fewer records than offsets.
-    const known = isCompacted(topic.config) && start !== 'latest' ? undefined : offsetFromEnd(each, start)
+    // Offsets do not count the records of a compacted topic, or of a caller with grants for keys. The first request finds that out.
+    const mustAsk = start !== 'latest' && (offsets.size === 0 || isCompacted(topic.config))
+    const known = mustAsk ? undefined : offsetFromEnd(each, start)
     offsets.set(
       partition,
       known ?? (await resolveOffset(options.cluster, { topic: topic.name, partition }, { at: start })),

@@ -3,7 +3,7 @@ import { DEFAULT_TOPIC_CONFIG, isCompacted, type TopicConfig } from '../../base/
 import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
-import { parseWhole, repeated, retrySecondsOption, setting } from '../process/arguments.ts'
+import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
 import { bytesText, countText, settingsText, table } from '../process/text.ts'
@@ -77,7 +77,7 @@ export function addTopic(program: Command, output: Output): void {
       .argument('<name>')
       .argument('[keys...]', 'the keys of the records'),
   )
-    .option('--key <key>', 'a key, as for tail; can be repeated', repeated)
+    .option('--key <key>', 'a key, as for tail; can be repeated', collectValues)
     .option('--removed', 'no keys: erase only what was trimmed, or deleted with the topic')
     .option('--base64', 'the keys are in base64')
     .option('--no-wait', 'only start the operation')

@@ -11,7 +11,7 @@ export function parseWhole(text: string): number {
 }
 
 /** Commander would keep only the last value of an option. */
-export function repeated(text: string, before: readonly string[] = []): string[] {
+export function collectValues(text: string, before: readonly string[] = []): string[] {
   return [...before, text]
 }
 

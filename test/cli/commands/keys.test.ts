@@ -1,20 +1,28 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 
 import { postBatch } from '../../../src/cli/client/calls.ts'
+import { ClusterClient, dataOf } from '../../../src/cli/client/cluster-client.ts'
+import { NO_CREDENTIALS } from '../../../src/cli/client/credentials.ts'
+import { tail as runTail } from '../../../src/cli/commands/tail.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startLocalBroker } from '../../support/local-broker.ts'
-import { clusterAt, commandsAt, startCommand } from '../run-command.ts'
+import { clusterAt, collectOutput, commandsAt, startCommand } from '../run-command.ts'
 
 const LONG = '{"id":12345678901234567890}'
 const offsetsIn = (lines: string) =>
   Array.from(lines.matchAll(/"offset":(\d+)/g), ([, offset]) => Number(offset))
 
 test('the commands for record keys', async (t) => {
-  const { publicUrl: url } = await startLocalBroker(t)
+  const folder = mkdtempSync(join(tmpdir(), 'synod-keys-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const clusterSecretFile = join(folder, 'secret')
+  writeFileSync(clusterSecretFile, randomBytes(32).toString('hex'), { mode: 0o600 })
+  const { publicUrl: url } = await startLocalBroker(t, { clusterSecretFile })
   const run = commandsAt(url)
   const put = (topic: string, ...keys: string[]) =>
     postBatch(
@@ -89,7 +97,7 @@ test('the commands for record keys', async (t) => {
     await assert.rejects(tail.ended, { exitCode: 1 })
   })
 
-  await t.test('an export ends and resumes in gaps, and its import keeps the latest values', async (t) => {
+  await t.test('an export ends and resumes in gaps, and its import keeps the latest values', async () => {
     await run(
       'topic create state --config cleanup=compact --config compactWithinMs=1000 --config tombstoneMs=1000',
     )
@@ -103,8 +111,6 @@ test('the commands for record keys', async (t) => {
     for (const command of ['tail state --no-follow --json', 'topic export state'])
       assert.deepEqual(offsetsIn(await run(`${command} --from -2`)), [3, 5], command)
 
-    const folder = mkdtempSync(join(tmpdir(), 'synod-export-'))
-    t.after(() => rmSync(folder, { recursive: true }))
     const file = join(folder, 'state.ndjson')
     const first = `${await run('topic export state --until 2')}\n`
     const { id: topicId } = JSON.parse(await run('topic show state --json')) as { id: string }
@@ -125,5 +131,24 @@ test('the commands for record keys', async (t) => {
     writeFileSync(file, '{"key":"a","value":1}\n{"value":2}\n')
     await assert.rejects(run('topic import wider', file), /Line 2 has no key/)
     assert.equal(await run('topic export wider'), '')
+  })
+
+  // The first key closes the cluster, so this comes last.
+  await t.test('tail follows the last records that a token may read, even if it sees the topic', async () => {
+    const { api } = clusterAt(url)
+    const { key } = await dataOf(api.POST('/v1/keys', { body: { name: 'shop', grants: ['admin'] } }))
+    const clusterOf = (secret: string) => new ClusterClient([url], { ...NO_CREDENTIALS, key: () => secret })
+    const admin = clusterOf(key).api
+    const body = { grants: ['read:orders-eu/a.2', 'produce:orders-eu'] }
+    const cluster = clusterOf((await dataOf(admin.POST('/v1/tokens', { body }))).token)
+    const { output, lines } = collectOutput()
+    const ended = assert.rejects(runTail('orders-eu', { cluster, follow: true, from: '-1' }, output))
+    await eventually(() => assert.deepEqual(lines, ['0@2 a.2 {"n":2}']))
+    await assert.rejects(
+      runTail('orders-eu', { cluster, follow: false, key: ['b'] }, output),
+      /this token of 'shop'/,
+    )
+    await admin.DELETE('/v1/topics/{topic}', { params: { path: { topic: 'orders-eu' } } })
+    await ended
   })
 })
