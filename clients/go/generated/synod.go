@@ -3229,7 +3229,7 @@ type LeasedRecord struct {
 	// KeyBase64 Replaces `key` if the key is not UTF-8.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
+	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
 	Offset int64 `json:"offset"`
 
 	// Partition The partition number, starting at 0.
@@ -3328,6 +3328,9 @@ type Operation struct {
 	// Problem Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. For a finished `erase`: what it could not reach.
 	Problem *string `json:"problem,omitempty"`
 
+	// RecordCount At least this many records of these keys were erased. A change of leader can make it too low.
+	RecordCount *int64 `json:"recordCount,omitempty"`
+
 	// Replicas The target replicas, preferred leader first.
 	Replicas *[]string `json:"replicas,omitempty"`
 
@@ -3384,6 +3387,9 @@ type Page struct {
 
 // Partition defines model for Partition.
 type Partition struct {
+	// HasGaps True if compaction or an erasure may have left offsets without a record. Otherwise omitted.
+	HasGaps *bool `json:"hasGaps,omitempty"`
+
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
@@ -3608,7 +3614,7 @@ type Record struct {
 	// KeyBase64 Replaces `key` if the key is not UTF-8.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
 
-	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
+	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
 	Offset int64 `json:"offset"`
 
 	// Partition The partition number, starting at 0.
@@ -4217,6 +4223,9 @@ type TopicSpec struct {
 
 // TopicStats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
 type TopicStats struct {
+	// HasGaps True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+	HasGaps *bool `json:"hasGaps,omitempty"`
+
 	// Leaders The leader of each partition, or null if none is known.
 	Leaders []*string `json:"leaders"`
 
@@ -4253,6 +4262,9 @@ type TopicSummary struct {
 
 // TopicTotals Only with `stats=true`. Covers the topics of all pages.
 type TopicTotals struct {
+	// HasGaps True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+	HasGaps *bool `json:"hasGaps,omitempty"`
+
 	// MissingPartitions Partitions that the sums omit, because none of their replicas responded.
 	MissingPartitions int64 `json:"missingPartitions"`
 
@@ -4326,7 +4338,7 @@ type UnfinishedRecord struct {
 	// NextAttemptAt Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
 	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
 
-	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
+	// Offset The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.
 	Offset int64 `json:"offset"`
 
 	// ParkedAt Parked: since when.
@@ -6119,7 +6131,7 @@ type ClientInterface interface {
 
 	// EraseRecordsWithBody Erase the records of some keys from all disks
 	//
-	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6128,7 +6140,7 @@ type ClientInterface interface {
 
 	// EraseRecords Erase the records of some keys from all disks
 	//
-	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -7453,7 +7465,7 @@ func (c *Client) ProduceBatch(ctx context.Context, topic TopicPath, params *Prod
 
 // EraseRecordsWithBody Erase the records of some keys from all disks
 //
-// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -7472,7 +7484,7 @@ func (c *Client) EraseRecordsWithBody(ctx context.Context, topic TopicPath, cont
 
 // EraseRecords Erase the records of some keys from all disks
 //
-// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -14622,7 +14634,7 @@ type ClientWithResponsesInterface interface {
 
 	// EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
 	//
-	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -14631,7 +14643,7 @@ type ClientWithResponsesInterface interface {
 
 	// EraseRecordsWithResponse Erase the records of some keys from all disks
 	//
-	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -20150,7 +20162,7 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 
 // EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
 //
-// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -20165,7 +20177,7 @@ func (c *ClientWithResponses) EraseRecordsWithBodyWithResponse(ctx context.Conte
 
 // EraseRecordsWithResponse Erase the records of some keys from all disks
 //
-// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic need not exist any more. Needs `manage:{topic}`.
+// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
