@@ -15,7 +15,7 @@ describe('recordText', () => {
   test('shows a JSON value as it was produced, long numbers included', () => {
     const value = '{"id": 12345678901234567890, "a": ["}", "\\",", 1.0]}'
     const line = `{"topic":"t","partition":0,"offset":1,"key":"\\"value\\":1","value":${value},"headers":{"a":"b"}}`
-    assert.equal(recordText(line), `0@1 "value":1 ${value}`)
+    assert.equal(recordText(line), `0@1 "\\"value\\":1" ${value}`)
     assert.equal(recordText('{"partition":0,"offset":1,"value":1.50,"headers":{}}'), '0@1 1.50')
     assert.equal(recordText('{"partition":0,"offset":1,"value":"a,}"}'), '0@1 "a,}"')
   })
