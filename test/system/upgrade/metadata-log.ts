@@ -79,6 +79,16 @@ export const SAMPLE_LOG = [
   { kind: 'deleteIssuer', name: 'machines', ifVersion: 'v1', by: BY_KEY },
   { kind: 'renameCluster', name: 'prod-eu' },
   {
+    kind: 'startErasure',
+    requestId: 'erase',
+    name: 'a',
+    keyHashes: ['0123456789abcdef'.repeat(2)],
+    partitions: [{ group: 1, beforeOffset: 7 }],
+    startedAtMs: 9,
+    by: BY_KEY,
+  },
+  { kind: 'reportErasure', operation: '', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
+  {
     kind: 'revokeKey',
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
