@@ -87,7 +87,7 @@ export const SAMPLE_LOG = [
     startedAtMs: 9,
     by: BY_KEY,
   },
-  { kind: 'reportErasure', operation: '', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
+  { kind: 'reportErasure', operation: 'op6', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
   {
     kind: 'revokeKey',
     id: KEY.id,
