@@ -56,7 +56,10 @@ export class CompactionWorkload implements Workload {
       const spec = { partitions: 1, replicationFactor: undefined, config }
       this.#topic = (await this.#insist(({ topics }) => topics.create(TOPIC, spec, BY_OPERATOR))).topic
       for (let count = 0; count < 2; count++) this.#repeat(150, () => this.#write())
-      this.#repeat(200, () => this.#readAll(this.#clients.anyBroker(this.#random)))
+      this.#repeat(200, () => {
+        const from = this.#random.chance(0.5) ? 0 : this.#random.integer(this.#model.knownEnd + 1)
+        return this.#readAll(this.#clients.anyBroker(this.#random), from)
+      })
       if (!this.#isCompacted || this.#random.chance(0.5))
         this.#repeat(1_500, () => this.#erase([this.#random.pick(KEYS)]))
       if (this.#random.chance(0.3)) this.#repeat(2_000, () => this.#trim())
@@ -79,6 +82,8 @@ export class CompactionWorkload implements Workload {
   }
 
   async #whyNotCompacted(broker: SimulatedBroker): Promise<string> {
+    // The log often ends in a gap by now.
+    await this.#readAll(broker, Math.max(0, this.#model.knownEnd - 1))
     const read = await this.#readAll(broker)
     if (read === undefined) return `broker ${broker.id} cannot read the partition`
     const [found, expected] = [read.offsets.join(), this.#model.survivors(read.logStart).join()]
@@ -116,12 +121,15 @@ export class CompactionWorkload implements Workload {
   }
 
   /** Undefined if a read fails. */
-  async #readAll(broker: SimulatedBroker): Promise<{ logStart: number; offsets: number[] } | undefined> {
+  async #readAll(
+    broker: SimulatedBroker,
+    start = 0,
+  ): Promise<{ logStart: number; offsets: number[] } | undefined> {
     const { judge } = this.#clients.context
     const freshness = this.#random.chance(0.3) ? LINEARIZABLE : undefined
     const erased = new Map(freshness === undefined ? [] : this.#erased)
     const all = { logStart: 0, offsets: [] as number[] }
-    for (let fromOffset = 0; ;) {
+    for (let fromOffset = start; ;) {
       const limits = {
         recordsMax: this.#random.pick([2, 1_000]),
         bytesMax: 1_000_000,
