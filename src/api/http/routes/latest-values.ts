@@ -285,7 +285,7 @@ function keyOf(
 ): TextOrBytes {
   const key = query.keyEncoding === 'base64url' ? Buffer.from(text, 'base64url') : text
   if (typeof key !== 'string' && key.toString('base64url') !== text.replace(/={1,2}$/, ''))
-    throw invalid(`'${text.slice(0, 40)}' is not base64url.`, 'Use letters, digits, - and _.')
+    throw invalid(`'${text.slice(0, 40)}' is not base64url.`, 'Encode the key, or leave out keyEncoding.')
   checkKey(key, invalid)
   return key
 }

@@ -34,6 +34,12 @@ RIGHT_REJECTIONS = re.compile(
             "is named twice",
             "name the same delivery",
             "'jwks' excludes",
+            "An erasure takes up to",
+            "A recovery needs 'lost'",
+            # A selection has one validator for all protocols.
+            "A key prefix is empty",
+            "The filter has a mistake",
+            "is not (valid )?base64",
             # The fields that an issuer needs depend on its kind, and a rule needs one of three.
             "is only for JWTs",
             "'(issuer|audience)' is missing",
