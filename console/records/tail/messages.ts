@@ -17,7 +17,7 @@ export interface TailQuery {
   /** Only the records with exactly this key. Empty for all. */
   readonly key: string
   readonly filter: string
-  /** Then a distance between offsets is no number of records. */
+  /** If so, offsets do not count the records. */
   readonly hasGaps: boolean
   /** The time that orders the partitions' records, and that a range means. */
   readonly clock: 'stored' | 'producer'

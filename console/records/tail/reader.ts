@@ -32,7 +32,7 @@ export class Reader {
   readonly #producerRangeMs: readonly [from: number, to: number] | undefined
   readonly #subscriptions: Subscriptions
   readonly #onItem: (item: Received | GapRow, isOutside?: boolean) => void
-  /** Only a live tail that is no search may leave records out. */
+  /** A live tail may leave records out, but a search may not. */
   readonly #maySkip: boolean
   readonly #credit: Credit
   readonly #next = new Map<number, number>()

@@ -1,6 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Selection } from '../../../services/log/port/selection.ts'
+import { SCAN_LIMITS, type Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { decodeCursor, encodeCursor } from '../read/cursor.ts'
 import { allowedSelection, readNeed } from '../read/key-readers.ts'
@@ -8,10 +8,6 @@ import { PageItems, type PageRequest } from '../read/page.ts'
 import { encodingTurn, PARTITION_BYTES } from '../read/scheduler.ts'
 import { resolvePlan, type FreshnessOf } from '../read/start.ts'
 import { findIndexedTopic } from './latest-values.ts'
-
-/** A page ends after this much, even if it has found no value. */
-const SCAN_BYTES_MAX = 16 * 1024 * 1024
-const SCAN_MS_MAX = 100
 
 export interface TablePageRequest<Item extends string | Uint8Array> extends Omit<
   PageRequest<Item>,
@@ -57,7 +53,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
   let { partition, offset } = start
   const page = new PageItems<Item>(request)
   const { timers } = caller.options
-  const deadlineMs = timers.nowMs() + SCAN_MS_MAX
+  const deadlineMs = timers.nowMs() + SCAN_LIMITS.ms
   for (let scanned = 0; partition < ends.size;) {
     const untilOffset = ends.get(partition)!
     if (offset >= untilOffset) {
@@ -65,7 +61,7 @@ export async function readTablePage<Item extends string | Uint8Array>(
       offset = 0
       continue
     }
-    if (page.isFull || scanned >= SCAN_BYTES_MAX || (scanned > 0 && timers.nowMs() > deadlineMs)) break
+    if (page.isFull || scanned >= SCAN_LIMITS.bytes || (scanned > 0 && timers.nowMs() > deadlineMs)) break
     const bounds = { fromOffset: offset, untilOffset, selection, ...page.room }
     const part = await ports.latest.scan({
       topic,

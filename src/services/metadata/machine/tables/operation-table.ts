@@ -9,7 +9,7 @@ export const OPERATIONS_RUNNING_MAX = 1_000
 /** How many ended operations are kept. The oldest are dropped first. */
 export const OPERATIONS_KEPT_MAX = 1_000
 
-/** What a running erasure removes. It is no part of the operation, so that it reaches no client and is dropped at the end. */
+/** What a running erasure removes. It is stored beside the operation, so that clients never see it, and is dropped at the end. */
 export interface ErasureScope {
   readonly keyHashes: readonly KeyHash[]
   /** For each partition, the offset below which the keys' records are erased. */
