@@ -412,6 +412,27 @@ export const ERRORS = {
       'The limit `partitions` counts the partitions that the caller has created or added, in all topics that still exist.',
     hint: 'Use fewer partitions, delete topics that you created, or ask an administrator to raise your limit.',
   }),
+  'transaction-ended': permanent({
+    title: 'The transaction is no longer open',
+    cause:
+      'The transaction ran into its timeout, or a retry with the same `Idempotency-Key` replaced it. None of its ' +
+      'records become visible.',
+    hint: 'Send the whole transaction again.',
+  }),
+  'transaction-busy': temporary({
+    title: 'The previous transaction is still ending',
+    cause:
+      'An earlier transaction with the same id or `Idempotency-Key` is decided, but one of its partitions has not ' +
+      'confirmed that yet.',
+    hint: 'Retry shortly. If the error persists, `synod doctor` shows which partition has no leader.',
+  }),
+  'too-many-transactions': temporary({
+    title: 'There are too many transactions',
+    cause:
+      'The caller has used up its share of the room for transactional ids and idempotency keys, or a partition ' +
+      'takes part in 5,000 open transactions.',
+    hint: 'Retry later. Put more records into each transaction, and reuse transactional ids.',
+  }),
   'invalid-delivery': permanent({
     title: 'The delivery is not valid',
     cause:

@@ -1,0 +1,149 @@
+import { fromBytes, struct, toBytes, u64, type Layout } from '../../../base/codec/layout.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Row } from '../../../replication/replica/state-machine.ts'
+import { Table } from '../../../replication/replica/table.ts'
+import type { Marker, TransactionRef } from './transaction.ts'
+
+/** For each participant. It is below the number of producers that a partition remembers, so that it can always evict one. */
+export const OPEN_TRANSACTIONS_MAX = 5_000
+/** A write that comes even later opens its transaction again. Nobody sees it, and an inquiry aborts it. */
+const ENDED_MAX = 10_000
+
+export interface OpenTransaction<Held> extends TransactionRef {
+  /** What the participant holds back until the marker. It is immutable. */
+  readonly held: Held
+}
+
+interface Ended extends TransactionRef {
+  /** Restores the order of eviction. */
+  readonly order: number
+}
+
+/** Why a participant rejects a write. `participationError` has the words. */
+export type WriteRefusal = 'transaction-ended' | 'too-many-transactions'
+
+interface ParticipationOptions<Held> {
+  /** The first bytes of the rows' keys. No other rows of the machine may begin with them. */
+  readonly tags: { readonly open: number; readonly ended: number }
+  readonly held: Layout<Held>
+  /** Makes the writes of a transaction take effect, or drops them. The transaction is no longer open by then. */
+  readonly finish: (transaction: OpenTransaction<Held>, isCommit: boolean) => void
+}
+
+/**
+ * The rules that partitions and group shards share, as a part of their state machines. For each producer it keeps the open
+ * transaction and the last ended one, which makes late writes and late markers harmless.
+ */
+export class Participation<Held> {
+  readonly #open: Table<number, OpenTransaction<Held>>
+  readonly #ended: Table<number, Ended>
+  readonly #finish: ParticipationOptions<Held>['finish']
+  #order = 0
+
+  constructor({ tags, held, finish }: ParticipationOptions<Held>) {
+    this.#open = byProducer(tags.open, struct<OpenTransaction<Held>>({ producerId: u64, serial: u64, held }))
+    this.#ended = byProducer(tags.ended, ENDED, (a, b) => a.order - b.order)
+    this.#finish = finish
+  }
+
+  get openCount(): number {
+    return this.#open.size
+  }
+
+  /** The order differs between replicas. */
+  open(): Iterable<OpenTransaction<Held>> {
+    return this.#open.values()
+  }
+
+  openOf(producerId: number): OpenTransaction<Held> | undefined {
+    return this.#open.get(producerId)
+  }
+
+  /** Undefined if the write may be applied. */
+  refusal({ producerId, serial }: TransactionRef): WriteRefusal | undefined {
+    const open = this.#open.get(producerId)
+    if (serial < (open?.serial ?? 0) || serial <= this.#endedSerial(producerId)) return 'transaction-ended'
+    return open === undefined && this.#open.size >= OPEN_TRANSACTIONS_MAX
+      ? 'too-many-transactions'
+      : undefined
+  }
+
+  /** Applies a write that has no `refusal`. `add` gets undefined for the first write of the transaction. */
+  write({ producerId, serial }: TransactionRef, add: (held: Held | undefined) => Held): void {
+    this.#abortBefore(producerId, serial)
+    this.#open.set(producerId, { producerId, serial, held: add(this.#open.get(producerId)?.held) })
+  }
+
+  /** Ends only the transaction that the marker names. Returns false if an earlier marker has done so. */
+  mark({ producerId, serial, isCommit }: Omit<Marker, 'takesOffset'>): boolean {
+    if (serial <= this.#endedSerial(producerId)) return false
+    this.#abortBefore(producerId, serial)
+    this.#ended.delete(producerId)
+    this.#ended.set(producerId, { producerId, serial, order: ++this.#order })
+    if (this.#ended.size > ENDED_MAX) {
+      const [oldest] = this.#ended.values()
+      this.#ended.delete(oldest!.producerId)
+    }
+    const open = this.#open.get(producerId)
+    if (open?.serial === serial) this.#close(open, isCommit)
+    return true
+  }
+
+  takeRows(): Row[] {
+    return [...this.#open.takeRows(), ...this.#ended.takeRows()]
+  }
+
+  /** One list for each table, as of now. */
+  allRows(): Iterable<Row>[] {
+    return [this.#open.allRows(), this.#ended.allRows()]
+  }
+
+  /** Ignores the machine's other rows. */
+  restore(rows: readonly Row[]): void {
+    this.#open.restore(rows)
+    this.#ended.restore(rows)
+    this.#order = [...this.#ended.values()].at(-1)?.order ?? 0
+  }
+
+  #endedSerial(producerId: number): number {
+    return this.#ended.get(producerId)?.serial ?? 0
+  }
+
+  /** The coordinator begins no transaction before all markers of the last one are applied. So an earlier one is a stray. */
+  #abortBefore(producerId: number, serial: number): void {
+    const open = this.#open.get(producerId)
+    if (open !== undefined && open.serial < serial) this.#close(open, false)
+  }
+
+  #close(open: OpenTransaction<Held>, isCommit: boolean): void {
+    this.#open.delete(open.producerId)
+    this.#finish(open, isCommit)
+  }
+}
+
+export function participationError(refusal: WriteRefusal): SynodError {
+  const detail =
+    refusal === 'transaction-ended'
+      ? 'The transaction ended before this write arrived.'
+      : `The partition or group shard already takes part in ${OPEN_TRANSACTIONS_MAX} open transactions.`
+  return new SynodError(refusal, detail)
+}
+
+const ENDED = struct<Ended>({ producerId: u64, serial: u64, order: u64 })
+
+function byProducer<Value extends TransactionRef>(
+  tag: number,
+  layout: Layout<Value>,
+  compare: (a: Value, b: Value) => number = () => 0,
+): Table<number, Value> {
+  return new Table({
+    tag,
+    compare,
+    keyBytes: (producerId) => toBytes(u64, producerId),
+    encode: (value) => toBytes(layout, value),
+    decode(row) {
+      const value = fromBytes(layout, row.value!)
+      return [value.producerId, value]
+    },
+  })
+}

@@ -1,0 +1,28 @@
+/** What a write in a transaction carries. It is plain JSON. */
+export interface TransactionRef {
+  /** Above 0 and below 2^53. The coordinator's shard follows from it, so an inquiry needs nothing else. */
+  readonly producerId: number
+  /** Each transaction of a producer has a higher one than those before it. The first is above 0. */
+  readonly serial: number
+}
+
+/** Tells a participant how a transaction has ended. It may arrive late, more than once, or without any write before it. */
+export interface Marker extends TransactionRef {
+  readonly isCommit: boolean
+  /** Kafka's clients expect that the first such marker takes one offset in a partition. */
+  readonly takesOffset: boolean
+}
+
+/**
+ * A replica that takes part in transactions: a partition, or a shard of consumer groups. Transactions name it by its Paxos
+ * group. The coordinator finds its leader, and calls these methods on the `HostedGroup` there.
+ */
+export interface Participant {
+  /**
+   * Resolves when this leader has applied the marker. Until then the transaction blocks readers, so a closed or full topic must
+   * not refuse it. Errors: those of `Replica.propose`.
+   */
+  applyMarker(marker: Marker, timeoutMs: number): Promise<void>
+  /** As far as this replica has applied its log. */
+  openTransactions(): Iterable<TransactionRef>
+}

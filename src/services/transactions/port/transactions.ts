@@ -1,0 +1,121 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
+
+export const TRANSACTION_LIMITS = {
+  idBytes: 255,
+  timeoutMs: 15 * 60_000,
+  participants: 5_000,
+  /** A transactional id that is not used for this long is forgotten. */
+  idleIdMs: 7 * 24 * 3_600_000,
+  /** For a transaction of one call. */
+  singleTimeoutMs: 5_000,
+  singleParticipants: 100,
+  receiptsBytes: 16 * 1024,
+  receiptsMs: 10 * 60_000,
+} as const
+
+/**
+ * The coordinator of transactions. Each call works at any broker. Participants are Paxos groups: a partition
+ * (`topic.partitions[n].group`), or a shard of consumer groups. The caller checks rights, and that it may write to them.
+ *
+ * Errors of all calls: 'upgrade-unfinished', 'no-leader', 'no-quorum', 'overloaded', and 'outcome-unknown', after which the
+ * same call is safe to repeat. A call that names a `TransactionalProducer` can also fail with 'producer-fenced' (with the fact
+ * `isUnknown` if the id does not have this producer id), and with 'transaction-busy' while markers are on their way.
+ */
+export interface Transactions {
+  /** For a producer without transactions. It needs no state. */
+  newProducerId(): number
+  /**
+   * Fences all earlier producers of the id, and resolves when their last transaction has ended.
+   * Errors: 'too-many-transactions'.
+   */
+  init(request: InitRequest): Promise<ProducerEpoch>
+  /**
+   * Adds participants to the open transaction, or begins one. Each write must carry the result.
+   * Errors: 'too-many-transactions'.
+   */
+  enlist(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef>
+  /** Like `enlist`, but adds nothing. Errors: 'transaction-ended' unless all take part in an open transaction. */
+  verify(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef>
+  /**
+   * Decides, and resolves when all participants have applied the marker. A repetition gets the same result.
+   * Errors: 'transaction-ended' if no transaction is open or it ended the other way; with the fact `isStale` if a later one
+   * than `serial` has begun.
+   */
+  end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
+  describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
+  /** The ids of all shards, or of those that this broker leads. */
+  list(scope: 'all' | 'led', holder: Holder): Promise<readonly TransactionSummary[]>
+  /**
+   * Begins a transaction of one call, with all its participants, in one entry. It aborts an unfinished attempt with the same
+   * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
+   */
+  begin(request: BeginRequest): Promise<SingleTransaction | { readonly receipts: string }>
+}
+
+export interface ProducerEpoch {
+  readonly producerId: number
+  readonly epoch: number
+}
+
+export interface TransactionalProducer extends ProducerEpoch {
+  /** The transactional id. */
+  readonly id: string
+  readonly holder: Holder
+}
+
+export interface InitRequest {
+  readonly id: string
+  readonly timeoutMs: number
+  /** A producer that recovers from an error names itself, so that it cannot fence its successor (KIP-360). */
+  readonly previous: ProducerEpoch | undefined
+  readonly holder: Holder
+}
+
+export interface EndRequest {
+  readonly isCommit: boolean
+  /**
+   * Under Kafka's protocol 1, the transaction that the caller means. Without it the epoch names the transaction, and the end
+   * raises the epoch (protocol 2).
+   */
+  readonly serial: number | undefined
+}
+
+export interface BeginRequest {
+  /**
+   * `key` must include who the caller is, and may have any length. If a transaction with this key has committed within
+   * `receiptsMs`, `begin` returns its receipts.
+   */
+  readonly idempotency: { readonly key: string; readonly fingerprint: Uint8Array } | undefined
+  readonly participants: readonly GroupId[]
+  readonly holder: Holder
+}
+
+/** It is aborted after `singleTimeoutMs`. Its markers take no offsets. Its appends need no idempotency. */
+export interface SingleTransaction {
+  readonly transaction: TransactionRef
+  /**
+   * Call it only after all writes have succeeded. `receipts` is any text of at most `receiptsBytes`.
+   * Errors: 'transaction-ended' if it was aborted, by its timeout or by a retry. After any other error it may be committed.
+   */
+  commit(receipts: string): Promise<void>
+  /** Never rejects: if the coordinator cannot be reached, the timeout aborts the transaction. */
+  abort(): Promise<void>
+}
+
+export interface TransactionSummary extends ProducerEpoch {
+  readonly id: string
+  /** `empty`: the producer has not begun a transaction yet. */
+  readonly state: 'empty' | 'open' | 'committing' | 'aborting' | 'committed' | 'aborted'
+  /** In epoch milliseconds. Undefined unless a transaction is open or ending. */
+  readonly startedAtMs: number | undefined
+}
+
+export interface TransactionStatus extends TransactionSummary {
+  readonly timeoutMs: number
+  /** Of the latest transaction, or 0. */
+  readonly serial: number
+  /** The participants that are partitions of existing topics. */
+  readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+}
