@@ -12,7 +12,7 @@ export const ORDER = {
     ['storage', 'transport'],
     'replica',
     'hosting',
-    'routing',
+    ['routing', 'shards'],
   ],
   'src/services': ['log', 'access', 'metadata', 'groups', 'transactions', 'insight'],
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'compaction', 'replica', 'scan'],
@@ -80,6 +80,7 @@ export const ONLY = {
   'src/services/groups/machine': [
     ...PORTS,
     ...inside('src/replication/replica', 'state-machine.ts deadline-heap.ts'),
+    'src/replication/shards/command-entries.ts',
   ],
   'src/api': PORTS,
   'src/cli': [...PORTS, ...inside('src/broker', 'broker.ts config'), CLIENT],

@@ -9,7 +9,7 @@ import { RETRY, type Granted, type LeaseRequest, type FetchOutcome } from './fet
 import type { ShardLeadership } from './leadership.ts'
 import { usableLogs, withinReach, withKeys } from './lease-logs.ts'
 import { CALL_SCAN_BYTES, lookaheadOf, type Lookahead } from './lookahead.ts'
-import type { Alarm } from './shard-time.ts'
+import type { Alarm } from '../../../replication/shards/shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
 import { sweepVanished } from './vanished-records.ts'
 

@@ -16,7 +16,7 @@ import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import { groupNotFound } from './errors.ts'
-import { ShardTime, type Alarm } from './shard-time.ts'
+import { ShardTime, type Alarm } from '../../../replication/shards/shard-time.ts'
 import type { Shard } from './shard.ts'
 
 export const COMMAND_TIMEOUT_MS = 5_000

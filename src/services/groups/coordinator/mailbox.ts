@@ -1,7 +1,7 @@
 import { Waiters } from '../../../base/time/waiters.ts'
 import { COLLECT_WAIT_MS, shifted, type CollectReply, type FetchOutcome } from './fetch-protocol.ts'
 import type { ShardLeadership } from './leadership.ts'
-import type { Alarm } from './shard-time.ts'
+import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
 /** A broker that does not collect for this long counts as gone, so that no more records are leased for it. */
 const UNATTENDED_MS_MAX = 1_000

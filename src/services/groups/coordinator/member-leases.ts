@@ -4,7 +4,7 @@ import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { digestOf, TRUST_SHARE, type MemberBeat, type MemberId, type MemberState } from './member-messages.ts'
-import type { Alarm } from './shard-time.ts'
+import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
 /** Members that expire within this time share a command. A failed command is repeated after it. */
 const SWEEP_MS_MIN = 100

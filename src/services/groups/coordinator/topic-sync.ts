@@ -3,7 +3,7 @@ import type { LogRange } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
-import type { Alarm } from './shard-time.ts'
+import type { Alarm } from '../../../replication/shards/shard-time.ts'
 
 const RETRY_MS = 1_000
 

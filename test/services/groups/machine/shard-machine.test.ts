@@ -2,13 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { ShardCommand } from '../../../../src/services/groups/machine/commands.ts'
-import {
-  commandCount,
-  decodeEntry,
-  encodeCommands,
-  joinEntries,
-  stampEntry,
-} from '../../../../src/services/groups/machine/entry-codec.ts'
+import { decodeEntry, encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
+import { commandCount, joinEntries, stampEntry } from '../../../../src/replication/shards/command-entries.ts'
 import { recordsInRuns, toRuns } from '../../../../src/services/groups/machine/runs.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import { ENTRY_KIND } from '../../../../src/replication/replica/state-machine.ts'

@@ -12,7 +12,8 @@ import {
   type Results,
   type SettleCommand,
 } from '../../../../src/services/groups/machine/commands.ts'
-import { encodeCommands, stampEntry } from '../../../../src/services/groups/machine/entry-codec.ts'
+import { stampEntry } from '../../../../src/replication/shards/command-entries.ts'
+import { encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
 import {
   memberPartitions,
   memberView,

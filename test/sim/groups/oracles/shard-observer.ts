@@ -1,11 +1,8 @@
 import { MemberRequests } from '../../../../src/services/groups/coordinator/member-requests.ts'
 import { ShardTopic } from '../../../../src/services/groups/coordinator/shard.ts'
 import type { ShardCommand, MemberInstance } from '../../../../src/services/groups/machine/commands.ts'
-import {
-  decodeEntry,
-  encodeCommands,
-  stampEntry,
-} from '../../../../src/services/groups/machine/entry-codec.ts'
+import { decodeEntry, encodeCommands } from '../../../../src/services/groups/machine/entry-codec.ts'
+import { stampEntry } from '../../../../src/replication/shards/command-entries.ts'
 import { ShardMachine } from '../../../../src/services/groups/machine/shard-machine.ts'
 import type { ConsumerGroup } from '../../../../src/services/groups/machine/state.ts'
 import { ENTRY_KIND, type Entry } from '../../../../src/consensus/paxos/state.ts'

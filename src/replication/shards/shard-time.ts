@@ -1,5 +1,5 @@
-import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
-import type { Timer, Timers } from '../../../base/time/clock.ts'
+import { DeadlineHeap } from '../replica/deadline-heap.ts'
+import type { Timer, Timers } from '../../base/time/clock.ts'
 
 /** While an alarm is set, the clock is read at least this often. */
 const CHECK_MS = 500
@@ -13,7 +13,7 @@ export interface Alarm {
 }
 
 /**
- * The time of one leadership. It does not count pauses of this process, during which no worker could reach the
+ * The time of one leadership. It does not count pauses of this process, during which no client could reach the
  * coordinator. Without an alarm there is no timer, so a pause goes unnoticed, but then no deadline can suffer from it.
  */
 export class ShardTime {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ShardTime } from '../../../../src/services/groups/coordinator/shard-time.ts'
-import { VirtualClock } from '../../../support/virtual-clock.ts'
+import { ShardTime } from '../../../src/replication/shards/shard-time.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 test('shard time continues from the last entry, skips a pause, and needs a timer only for an alarm', () => {
   const clock = new VirtualClock()

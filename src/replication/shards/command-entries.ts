@@ -1,0 +1,70 @@
+// An entry is: shard time u64, the leader's wall time u64, then one line of JSON for each command.
+import { asBuffer, readU64, writeU64 } from '../../base/codec/bytes.ts'
+import { unknownFeature } from '../../base/feature-level.ts'
+
+const HEADER_BYTES = 16
+const EMPTY_HEADER = '\0'.repeat(HEADER_BYTES)
+const NEWLINE = 0x0a
+
+export interface CommandEntry<Command> {
+  readonly at: number
+  readonly wallMs: number
+  readonly commands: Command[]
+}
+
+/** Both times are 0 until `stampEntry` sets them. */
+export function writeCommands(commands: readonly { readonly kind: string }[]): Buffer {
+  let text = EMPTY_HEADER
+  for (const command of commands) text += `${JSON.stringify(command)}\n`
+  return Buffer.from(text)
+}
+
+/** Writes the shard time and the epoch time in place, in whole milliseconds. */
+export function stampEntry(body: Uint8Array, at: number, wallMs: number): void {
+  writeU64(asBuffer(body), Math.floor(at), 0)
+  writeU64(asBuffer(body), Math.max(0, Math.floor(wallMs)), 8)
+}
+
+/** One entry with all commands in order, and with the times of the first body. */
+export function joinEntries(bodies: readonly Uint8Array[]): Buffer {
+  return Buffer.concat(bodies.map((body, index) => (index === 0 ? body : body.subarray(HEADER_BYTES))))
+}
+
+export function commandCount(body: Uint8Array): number {
+  let count = 0
+  for (let at = body.indexOf(NEWLINE, HEADER_BYTES); at >= 0; at = body.indexOf(NEWLINE, at + 1)) count++
+  return count
+}
+
+/**
+ * Checks only the kinds of the commands. Throws `IncompatibleVersionError` if this version cannot have written the entry.
+ * `subject` names the machine in that error.
+ */
+export function readCommands<Command>(
+  body: Uint8Array,
+  subject: string,
+  isKnown: (kind: string) => boolean,
+): CommandEntry<Command> {
+  const bytes = asBuffer(body)
+  const lines = bytes.toString('utf8', HEADER_BYTES).split('\n')
+  if (bytes.length < HEADER_BYTES || lines.pop() !== '') throw unknownFormat(subject)
+  const commands = lines.map((line) => {
+    const command = parseLine(line)
+    if (typeof command?.kind !== 'string') throw unknownFormat(subject)
+    if (!isKnown(command.kind)) throw unknownFeature(`the ${subject} command '${command.kind}'`)
+    return command as Command
+  })
+  return { at: readU64(bytes, 0), wallMs: readU64(bytes, 8), commands }
+}
+
+function parseLine(line: string): { kind?: unknown } | null {
+  try {
+    return JSON.parse(line) as { kind?: unknown } | null
+  } catch {
+    return null
+  }
+}
+
+function unknownFormat(subject: string): Error {
+  return unknownFeature(`a newer format of ${subject} commands`)
+}

@@ -1,0 +1,101 @@
+import type { SynodError } from '../../base/errors.ts'
+import type { GroupStart } from '../hosting/group-kind.ts'
+import { MachineGroup } from '../hosting/machine-group.ts'
+import type { Waiting } from '../replica/proposals.ts'
+import { ENTRY_KIND, type StateMachine } from '../replica/state-machine.ts'
+import { joinEntries, stampEntry } from './command-entries.ts'
+
+const JOINED_BYTES_MAX = 64 * 1024
+/** The log between two checkpoints. It grows with the state, by four times the size of a checkpoint's part. */
+const LOG_BYTES_MIN = 4 * 1024 * 1024
+const LOG_BYTES_PER_PART = 1024 * 1024
+/** What an entry costs besides its body. */
+const ENTRY_OVERHEAD_BYTES = 256
+
+export interface ShardOptions {
+  readonly wallMs: () => number
+  /** Tests take checkpoints after this many entries. */
+  readonly checkpointEntries: number | undefined
+}
+
+interface WithResults {
+  /** One for each command of the entry. */
+  readonly results: readonly unknown[]
+}
+
+/**
+ * This broker's replica of a shard: a partition of an internal topic whose machine takes commands and has a time of its own.
+ * Each proposal carries one command, and concurrent ones share an entry.
+ */
+export abstract class CommandShard<
+  Machine extends StateMachine<Applied> & { readonly now: number },
+  Applied extends WithResults,
+> extends MachineGroup<Machine, Applied> {
+  /** Set while this broker coordinates the shard. */
+  leadership: { atMs(): number; applied(entry: Applied): void } | undefined
+  readonly #options: ShardOptions
+  #isStopped = false
+
+  constructor(start: GroupStart, machine: Machine, options: ShardOptions) {
+    // `turnEnded` decides when a checkpoint is due, so this interval only spaces out failed attempts.
+    super(start, machine, { checkpointEntries: options.checkpointEntries ?? 64 })
+    this.#options = options
+  }
+
+  get isLeader(): boolean {
+    return this.replica.isLeader && !this.#isStopped
+  }
+
+  /** Also calls `roleChanged`. */
+  override stop(error: SynodError): void {
+    this.#isStopped = true
+    super.stop(error)
+    this.roleChanged()
+  }
+
+  protected override join(queue: readonly Waiting<Applied>[]): readonly Waiting<Applied>[] {
+    const entries: Waiting<Applied>[][] = []
+    let bytes = Infinity
+    for (const proposal of queue) {
+      const size = proposal.kind === ENTRY_KIND.DATA ? proposal.body.length : Infinity
+      if (bytes + size > JOINED_BYTES_MAX) {
+        entries.push([])
+        bytes = 0
+      }
+      entries.at(-1)!.push(proposal)
+      bytes += size
+    }
+    return entries.map(joined)
+  }
+
+  protected override stamp(body: Uint8Array): void {
+    stampEntry(body, this.leadership?.atMs() ?? this.machine.now, Math.floor(this.#options.wallMs()))
+  }
+
+  protected override applied(entry: Applied): void {
+    this.leadership?.applied(entry)
+  }
+
+  protected override turnEnded(): void {
+    const { paxos, logBytes, appliedSlot } = this.replica
+    const last = paxos.checkpoints.at(-1) ?? paxos.logStart
+    const writtenBytes = logBytes - last.logBytes + (appliedSlot - last.slot) * ENTRY_OVERHEAD_BYTES
+    const isDue = writtenBytes >= Math.max(LOG_BYTES_MIN, LOG_BYTES_PER_PART * last.partCount)
+    if (isDue || this.#options.checkpointEntries !== undefined) super.turnEnded()
+  }
+}
+
+/** Each proposal gets only the result of its own command. */
+function joined<Applied extends WithResults>(proposals: readonly Waiting<Applied>[]): Waiting<Applied> {
+  const first = proposals[0]!
+  if (proposals.length === 1) return first
+  return {
+    ...first,
+    body: joinEntries(proposals.map(({ body }) => body)),
+    resolve({ result, slot }) {
+      for (const [index, proposal] of proposals.entries())
+        proposal.resolve({ result: { ...result, results: [result.results[index]] }, slot })
+    },
+    reject: (error) => proposals.forEach((proposal) => proposal.reject(error)),
+  }
+}
