@@ -5,7 +5,7 @@ import { RECORD_STEPS_MAX, FilterSteps } from './steps.ts'
 /** What a filter looks at. A broker's stored record has this shape. A key or header that is not UTF-8 comes as bytes. */
 export interface FilteredRecord {
   readonly key?: string | Uint8Array | undefined
-  readonly headers: readonly (readonly [name: string, value: string | Uint8Array])[]
+  readonly headers: readonly (readonly [name: string, value: string | Uint8Array | null])[]
   readonly value: Uint8Array
 }
 
@@ -34,7 +34,7 @@ export class Searchable {
 
   get headers(): readonly (readonly [name: string, value: string])[] {
     return (this.#headers ??= this.#record.headers.flatMap(([name, value]) =>
-      this.#readings(value).map((text) => [name, text] as const),
+      this.#readings(value ?? '').map((text) => [name, text] as const),
     ))
   }
 

@@ -1,6 +1,6 @@
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { AppendRequest, Freshness, Log, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
+import type { AppendRequest, Freshness, Log, ReadRequest, ReadResult, LogPosition } from './port/log.ts'
 import type { Topic } from '../../base/topic.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { PartitionLog } from './partition-log.ts'
@@ -68,14 +68,14 @@ export class OwnWritesLog {
   async resolve(
     topic: Topic,
     partition: number,
-    position: StartPosition,
+    position: LogPosition,
     freshness?: Freshness,
     holder?: Holder,
   ): Promise<number> {
     const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
     const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
     const offset = await this.#log.resolve(topic, partition, position, wanted, holder)
-    return position.kind === 'offset' ? offset : Math.max(start, offset)
+    return position.kind === 'offset' || position.kind === 'timestamp' ? offset : Math.max(start, offset)
   }
 
   /** Tightens the freshness of a read that depends on the end of the log. */

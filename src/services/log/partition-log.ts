@@ -12,7 +12,7 @@ import {
   type Log,
   type ReadRequest,
   type ReadResult,
-  type StartPosition,
+  type LogPosition,
 } from './port/log.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
@@ -174,7 +174,7 @@ export class PartitionLog implements Log {
   async resolve(
     topic: Topic,
     partition: number,
-    position: StartPosition,
+    position: LogPosition,
     freshness?: Freshness,
     holder?: Holder,
   ): Promise<number> {

@@ -3,12 +3,13 @@ import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import {
   isScan,
+  NO_RECORD,
   type AppendReceipt,
   type Freshness,
   type ReadBounds,
   type ReadResult,
   type Scanned,
-  type StartPosition,
+  type LogPosition,
 } from './port/log.ts'
 import type { LogPlace } from './port/record.ts'
 import { notLeader, outOfRange, replicaDamaged } from '../../replication/errors.ts'
@@ -119,7 +120,7 @@ export function defineRecordCalls(
     }),
     resolve: calls.define({
       name: 'resolve',
-      request: jsonCodec<{ readonly position: StartPosition } & Consistency>(),
+      request: jsonCodec<{ readonly position: LogPosition } & Consistency>(),
       reply: jsonCodec<number>(),
       effect: () => 'read-only',
       run: async (request, { group }) =>
@@ -176,17 +177,21 @@ export async function freshEnough(
 }
 
 /** A replica that holds only a part of the log cannot find such a position. */
-export function dependsOnEnd({ kind }: StartPosition): boolean {
+export function dependsOnEnd({ kind }: LogPosition): boolean {
   return kind !== 'earliest' && kind !== 'offset'
 }
 
-async function offsetOf(partition: Partition, position: StartPosition): Promise<number> {
+async function offsetOf(partition: Partition, position: LogPosition): Promise<number> {
   if (dependsOnEnd(position) && !partition.isCurrent) throw notLeader(partition.replica.paxos.leader)
   switch (position.kind) {
     case 'earliest':
       return partition.logStart
     case 'latest':
       return partition.highWatermark
+    case 'end':
+      return partition.highWatermark
+    case 'timestamp':
+      return NO_RECORD
     case 'offset':
       return position.offset
     case 'last':

@@ -87,7 +87,7 @@ function sizeMembers({ form, value }: StoredRecord): string {
 /** Only for a record with a repeated name, whose values `headers` joins. */
 function headerListMember({ headers }: StoredRecord): string {
   if (headers.length < 2 || new Set(headers.map(([name]) => name)).size === headers.length) return ''
-  const list = headers.map(([name, value]) => ({ name, base64: base64Of(value) }))
+  const list = headers.map(([name, value]) => ({ name, base64: value === null ? null : base64Of(value) }))
   return `,"headerList":${JSON.stringify(list)}`
 }
 
@@ -95,25 +95,28 @@ export function base64Of(field: TextOrBytes): string {
   return Buffer.from(field).toString('base64')
 }
 
-/** Each name appears once, in `headers` or in `headersBase64`. Repeated values are joined with commas, as in HTTP. */
+/** Each name appears once, in `headers` or in `headersBase64`. Repeated values are joined with commas, as in HTTP. A name is null if all its values are. */
 function headerMembers(headers: StoredRecord['headers']): string {
-  const joined = new Map<string, TextOrBytes>()
+  const named = new Map<string, TextOrBytes[]>()
   for (const [name, value] of headers) {
-    const before = joined.get(name)
-    joined.set(name, before === undefined ? value : joinValues(before, value))
+    let values = named.get(name)
+    if (values === undefined) named.set(name, (values = []))
+    if (value !== null) values.push(value)
   }
   const text: string[] = []
   const binary: string[] = []
-  for (const [name, value] of joined) {
-    if (typeof value === 'string') text.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`)
+  for (const [name, values] of named) {
+    const value = values.length > 1 ? joinValues(values) : (values[0] ?? null)
+    if (typeof value === 'string' || value === null)
+      text.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`)
     else binary.push(`${JSON.stringify(name)}:"${base64Of(value)}"`)
   }
   return objectMember('headers', text) + objectMember('headersBase64', binary)
 }
 
-function joinValues(first: TextOrBytes, second: TextOrBytes): TextOrBytes {
-  if (typeof first === 'string' && typeof second === 'string') return `${first}, ${second}`
-  return Buffer.concat([first, ', ', second].map((part) => Buffer.from(part)))
+function joinValues(values: readonly TextOrBytes[]): TextOrBytes {
+  if (values.every((value) => typeof value === 'string')) return values.join(', ')
+  return Buffer.concat(values.flatMap((value) => [', ', value]).map((part) => Buffer.from(part))).subarray(2)
 }
 
 function objectMember(name: string, members: readonly string[]): string {

@@ -1,7 +1,13 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 
 import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
-import { isHeaderText } from '../../service/produce/record-limits.ts'
+import {
+  HEADER_NAME,
+  isHeaderText,
+  KEY_BYTES_MAX,
+  RECORD_HEADERS_BYTES_MAX,
+  RECORD_HEADERS_MAX,
+} from '../../service/produce/record-limits.ts'
 import { toWire } from './record-draft.ts'
 import { base64Of } from './record-json.ts'
 import { timeText } from './timestamp.ts'
@@ -13,6 +19,9 @@ const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   tombstone: 'application/octet-stream',
 }
 
+/** Twice what HTTP's producers may send, because a dead letter has more. Clients reject a response with a much larger head. */
+const SHOWN_MAX = { headers: 2 * RECORD_HEADERS_MAX, bytes: 2 * RECORD_HEADERS_BYTES_MAX }
+
 /** The headers of a response whose body is the value of this record. */
 export function valueHeaders(partition: number, record: StoredRecord): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = {
@@ -22,22 +31,39 @@ export function valueHeaders(partition: number, record: StoredRecord): OutgoingH
     // A value may be untrusted HTML, which must not run in the broker's origin.
     'Content-Security-Policy': "sandbox; default-src 'none'",
   }
-  if (typeof record.key === 'string') headers['Record-Key'] = encodeURIComponent(record.key)
+  const omitted: string[] = []
+  if (Buffer.byteLength(record.key ?? '') > KEY_BYTES_MAX) omitted.push('key')
+  else if (typeof record.key === 'string') headers['Record-Key'] = encodeURIComponent(record.key)
   else if (record.key !== undefined) headers['Record-Key-Base64'] = base64Of(record.key)
   if (record.form !== 'tombstone')
     headers['Content-Type'] =
       record.contentType === undefined ? TYPE_OF_FORM[record.form] : toWire(record.contentType)
+  if (isShown(record.headers)) addRecordHeaders(headers, record.headers)
+  else omitted.push('headers')
+  if (omitted.length > 0) headers['Record-Omitted'] = omitted.join(', ')
+  return headers
+}
+
+function isShown(pairs: StoredRecord['headers']): boolean {
+  let byteCount = 0
+  for (const [name, value] of pairs) byteCount += Buffer.byteLength(name) + Buffer.byteLength(value ?? '')
+  return pairs.length <= SHOWN_MAX.headers && byteCount <= SHOWN_MAX.bytes
+}
+
+function addRecordHeaders(headers: OutgoingHttpHeaders, pairs: StoredRecord['headers']): void {
   // HTTP strips spaces around a value, so such a value is sent as base64.
   // HTTP ignores the case of names, so names that differ only in case share the first spelling.
   const named = new Map<string, string[]>()
   const binary: string[] = []
-  for (const [name, value] of record.headers) {
+  for (const [name, value] of pairs) {
     const values = named.get(name.toLowerCase())
-    if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))
+    // A Kafka producer can give a header any name, and no value.
+    if (value === null || !HEADER_NAME.test(name))
+      binary.push(encodeURIComponent(name) + (value === null ? '' : `=${base64Of(value)}`))
+    else if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))
       binary.push(`${name}=${base64Of(value)}`)
     else if (values !== undefined) values.push(toWire(value))
     else named.set(name.toLowerCase(), (headers[`Record-Header-${name}`] = [toWire(value)]))
   }
   if (binary.length > 0) headers['Record-Headers-Base64'] = binary.join(', ')
-  return headers
 }

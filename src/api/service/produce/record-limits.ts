@@ -11,7 +11,7 @@ export const KEY_BYTES_MAX = 4_096
 export const RECORD_HEADERS_MAX = 64
 export const RECORD_HEADERS_BYTES_MAX = 8_192
 
-const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}$/
+export const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}$/
 /** HTTP headers cannot contain control characters other than tab. */
 // eslint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
@@ -20,7 +20,8 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 export type MakeError = (detail: string, hint: string) => SynodError
 
 /** Whether an HTTP header can contain the value. */
-export function isHeaderText(value: TextOrBytes): boolean {
+export function isHeaderText(value: TextOrBytes | null): boolean {
+  if (value === null) return false
   return typeof value === 'string'
     ? !CONTROL.test(value)
     : isUtf8(value) && !CONTROL.test(asBuffer(value).toString())
@@ -55,8 +56,8 @@ export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeErro
         `'${name.slice(0, 130)}' is not a valid header name.`,
         'Use letters, digits and dashes, at most 128.',
       )
-    checkUnicode(value, makeError)
-    byteCount += name.length + Buffer.byteLength(value)
+    checkUnicode(value ?? '', makeError)
+    byteCount += name.length + Buffer.byteLength(value ?? '')
   }
   if (byteCount > RECORD_HEADERS_BYTES_MAX)
     throw makeError(
@@ -68,6 +69,6 @@ export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeErro
 /** The size that `recordBytesMax` limits: key, value and headers. */
 export function draftBytes(draft: RecordDraft): number {
   let byteCount = draft.value.byteLength + (draft.key === undefined ? 0 : Buffer.byteLength(draft.key))
-  for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value)
+  for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value ?? '')
   return byteCount
 }

@@ -168,6 +168,6 @@ function comparableHeaders({ headers }: RecordDraft): string {
   return headers.map(([name, value]) => `${name.toLowerCase()}=${hexOf(value)}`).join()
 }
 
-function hexOf(field: TextOrBytes | undefined): string | undefined {
-  return field === undefined ? undefined : Buffer.from(field).toString('hex')
+function hexOf(field: TextOrBytes | undefined | null): string | undefined | null {
+  return field === undefined || field === null ? field : Buffer.from(field).toString('hex')
 }

@@ -7,6 +7,7 @@ import type { LogStore, BatchLocation } from '../../../replication/storage/log-s
 import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/committed-batch.ts'
+import { RECORDS_PER_BATCH_MAX, splitBatch } from '../records/record-batch.ts'
 import { takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
@@ -140,6 +141,10 @@ export class ReplicaBatches {
 
   /** Call this for each entry that added records, in the order of the log. */
   add(entry: Entry, baseOffset: number): void {
+    if (entry.recordCount > RECORDS_PER_BATCH_MAX) {
+      for (const part of partsOf(entry, baseOffset)) this.#cache.add(this.#tail, part)
+      return
+    }
     const { tails } = this.#shared
     const body = this.#cache === tails ? tails.bodyOf(entry.body) : entry.body
     this.#cache.add(this.#tail, batchOf(entry, body, baseOffset))
@@ -291,8 +296,10 @@ export class ReplicaBatches {
     for (const entry of entries) {
       // A slot without a location added no records.
       const baseOffset = offsets.get(entry.slot)
-      if (baseOffset !== undefined)
-        batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
+      if (baseOffset === undefined) continue
+      if (entry.recordCount > RECORDS_PER_BATCH_MAX)
+        batches.push(...partsOf(entry, baseOffset).filter(({ endOffset }) => endOffset > offset))
+      else batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
     }
     return this.#required(batches, offset)
   }
@@ -311,4 +318,10 @@ export function recordUnavailable(record: string): SynodError {
 
 function batchOf(entry: Entry, body: Uint8Array, baseOffset: number): CommittedBatch {
   return committedBatch(body, baseOffset, { slot: entry.slot, ballot: formatBallot(entry.origin) })
+}
+
+function partsOf(entry: Entry, baseOffset: number): CommittedBatch[] {
+  return splitBatch(entry.body).map((body, index) =>
+    batchOf(entry, body, baseOffset + index * RECORDS_PER_BATCH_MAX),
+  )
 }

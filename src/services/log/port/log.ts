@@ -10,7 +10,7 @@ export interface Log {
    * Stores all records atomically, and resolves when a majority has them on disk.
    * Errors after which nothing is stored: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded', 'draining',
    * 'producer-fenced', 'sequence-gap' {expectedSeq}, 'idempotency-key-reused', 'offset-mismatch' {highWatermark},
-   * 'topic-closed', 'topic-deleted'. After 'outcome-unknown' the records may be stored.
+   * 'topic-closed', 'topic-deleted'. A Kafka producer that is unknown gets 'sequence-gap' without `expectedSeq`. After 'outcome-unknown' the records may be stored.
    */
   append(request: AppendRequest): Promise<AppendReceipt>
   /**
@@ -23,7 +23,7 @@ export interface Log {
   resolve(
     topic: Topic,
     partition: number,
-    position: StartPosition,
+    position: LogPosition,
     freshness?: Freshness,
     holder?: Holder,
   ): Promise<number>
@@ -78,6 +78,8 @@ export interface ReadBounds {
   readonly bytesMax: number
   /** How long to wait for the first record. */
   readonly waitMs: number
+  /** Reads up to `logEnd`, with the records of open and aborted transactions. Not for scans. */
+  readonly isUncommitted?: boolean | undefined
   readonly signal: AbortSignal | undefined
   /** Whose share the read uses at the disk, or on its way to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
@@ -125,7 +127,10 @@ export interface ReadResult {
    */
   readonly nextOffset: number
   readonly logStart: number
+  /** The stable offset: the first offset of the oldest open transaction, or else the end of the log. */
   readonly highWatermark: number
+  /** The offset that the next record gets. It may be missing if it equals `highWatermark`. */
+  readonly logEnd?: number | undefined
   /** The replica is not current, and no other could be asked. The log may go on far beyond `highWatermark`. */
   readonly isPartial?: boolean
   /** The replica reaches no leader, so other replicas may be receiving records that it does not get. */
@@ -142,3 +147,16 @@ export type StartPosition =
   | { readonly kind: 'last'; readonly count: number }
   /** The first record appended at or after the time. */
   | { readonly kind: 'time'; readonly timeMs: number }
+
+export type LogPosition =
+  | StartPosition
+  /** `ReadResult.logEnd`. */
+  | { readonly kind: 'end' }
+  /** The first record whose own timestamp is at or after the time, or is the highest. `NO_RECORD` if there is none. */
+  | {
+      readonly kind: 'timestamp'
+      readonly timestampMs: number | 'highest'
+      readonly isUncommitted?: boolean | undefined
+    }
+
+export const NO_RECORD = -1

@@ -1,15 +1,16 @@
-/** The kind of a value. It is determined when the record is produced, and decides how readers receive the value. */
+/** The kind of a value. It decides how readers receive the value. */
 export type RecordForm = 'json' | 'text' | 'bytes' | 'tombstone'
 
 /** Any bytes. A string is stored as UTF-8. Readers get a string exactly if the stored bytes are valid UTF-8. */
 export type TextOrBytes = string | Uint8Array
 
-/** The name keeps its case, and may occur more than once in a record. */
-export type RecordHeader = readonly [name: string, value: TextOrBytes]
+/** The name keeps its case, and may occur more than once in a record. A null value needs feature level 3. */
+export type RecordHeader = readonly [name: string, value: TextOrBytes | null]
 
 /** A record as a producer sends it. */
 export interface RecordDraft {
-  readonly form: RecordForm
+  /** With `unknown`, each reader finds the form, so that no producer waits for that. It needs feature level 3. */
+  readonly form: RecordForm | 'unknown'
   readonly key: TextOrBytes | undefined
   /** Empty for a tombstone. */
   readonly value: Uint8Array
@@ -47,7 +48,7 @@ export interface CommittedBatch extends LogPlace {
   readonly baseOffset: number
   /** The offset after the last record. */
   readonly endOffset: number
-  /** At least 1. */
+  /** 1 to 1,000. Readers get a larger append as several batches. */
   readonly recordCount: number
   /** The append time of the first record. */
   readonly appendedAtMs: number
@@ -77,6 +78,11 @@ export type Idempotency =
       readonly seq: number
       /** `seq` numbers the whole batch, may skip numbers, and continues across epochs. */
       readonly gaps?: boolean | undefined
+      /**
+       * Kafka's rules apply: `seq` wraps at 2^31, only the remembered batches are duplicates, and an evicted producer may go on.
+       * Such a producer has no `gaps`. It needs feature level 3.
+       */
+      readonly isKafka?: boolean | undefined
     }
 
 /**
@@ -87,6 +93,15 @@ export function isFieldGiven(record: Readonly<Record<string, unknown>>, field: s
   if (record[field] !== null) return record[field] !== undefined
   return field === 'value' && !isFieldGiven(record, 'text') && !isFieldGiven(record, 'base64')
 }
+
+/** The idempotency fields of a batch of a Kafka producer. */
+export function kafkaIdempotency(producerId: number, epoch: number, seq: number): Idempotency {
+  return { kind: 'producer', id: `kafka:${producerId}`, epoch, seq, isKafka: true }
+}
+
+/** The limits of one append. More than 1,000 records need feature level 3. */
+export const RECORDS_PER_APPEND_MAX = 262_144
+export const BATCH_BYTES_MAX = 16 * 1024 * 1024
 
 /** Stored batches are checked against it, so it can never be lowered. */
 export const CONTENT_TYPE_BYTES_MAX = 1024

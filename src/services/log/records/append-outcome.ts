@@ -32,6 +32,10 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
           facts: { expectedSeq: result.expectedSeq },
         },
       )
+    case 'unknown-producer':
+      throw new SynodError('sequence-gap', 'This partition has no records of this producer.', {
+        hint: 'Begin a new epoch, from sequence number 0.',
+      })
     case 'sequence-passed':
       throw new SynodError(
         'sequence-gap',

@@ -1,13 +1,20 @@
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { decideKey, type KeyState } from './idempotency-keys.ts'
-import { APPEND, decideProducer, type Decision, type ProducerState } from './producers.ts'
+import {
+  APPEND,
+  decideKafkaProducer,
+  decideProducer,
+  PRODUCERS_MAX,
+  type Decision,
+  type ProducerState,
+} from './producers.ts'
 import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
 import { MalformedBatchError } from './record-codec.ts'
 
 /** The parts of a batch that deduplication needs. */
 export interface OfferedBatch extends BatchHeader {
-  /** `contentChecksum`, or 0 for a batch without idempotency fields. */
+  /** `contentChecksum`, or 0 if no rule compares it. */
   readonly checksum: number
 }
 
@@ -15,7 +22,9 @@ export interface OfferedBatch extends BatchHeader {
 export function readOffered(body: Uint8Array): OfferedBatch {
   const header = checkBatch(body)
   const { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart } = header
-  const checksum = idempotency === undefined ? 0 : contentChecksum(body, header)
+  const isCompared =
+    idempotency !== undefined && !(idempotency.kind === 'producer' && idempotency.isKafka === true)
+  const checksum = isCompared ? contentChecksum(body, header) : 0
   return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart, checksum }
 }
 
@@ -36,6 +45,8 @@ export function batchOf(entry: Entry): OfferedBatch | undefined {
 /** The applied state before the batch. */
 export interface DuplicateView {
   producer(id: string): ProducerState | undefined
+  /** It falls only if the replica is reset, because only a full table evicts. */
+  readonly producerCount: number
   /** As seen by a batch appended at `atMs`. */
   key(key: string, atMs: number): KeyState | undefined
   /** The offset that the next record gets. */
@@ -49,8 +60,14 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return APPEND
   if (idempotency.kind === 'producer') {
-    const { epoch, seq, gaps } = idempotency
-    return decideProducer(view.producer(idempotency.id), { epoch, seq, gaps, recordCount, checksum })
+    const { epoch, seq, gaps, isKafka } = idempotency
+    const [state, claim] = [
+      view.producer(idempotency.id),
+      { epoch, seq, gaps, isKafka, recordCount, checksum },
+    ]
+    return isKafka === true
+      ? decideKafkaProducer(state, claim, view.producerCount >= PRODUCERS_MAX)
+      : decideProducer(state, claim)
   }
   return decideKey(view.key(idempotency.key, atMs), {
     fingerprint: idempotency.fingerprint,

@@ -1,4 +1,5 @@
 import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import { seqAfter } from './record-batch.ts'
 import { StateTable } from './state-table.ts'
 
 /** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
@@ -33,6 +34,7 @@ export interface ProducerClaim {
   readonly epoch: number
   readonly seq: number
   readonly gaps?: boolean | undefined
+  readonly isKafka?: boolean | undefined
   readonly recordCount: number
   readonly checksum: number
 }
@@ -43,6 +45,7 @@ export type Decision =
   | Duplicate
   | { readonly kind: 'fenced'; readonly currentEpoch: number }
   | { readonly kind: 'out-of-order'; readonly expectedSeq: number }
+  | { readonly kind: 'unknown-producer' }
   | { readonly kind: 'sequence-passed'; readonly lastSeq: number }
   | { readonly kind: 'gaps-differ'; readonly hadGaps: boolean }
   | { readonly kind: 'key-reused' }
@@ -85,6 +88,28 @@ export function decideProducer(state: ProducerState | undefined, claim: Producer
 }
 
 /**
+ * Kafka's clients do not send a batch again once a later one is acknowledged, so an unremembered batch is a fault. They may
+ * rebuild a batch for a retry, so its bytes are not compared. A producer may go on if the table may have evicted it.
+ */
+export function decideKafkaProducer(
+  state: ProducerState | undefined,
+  claim: ProducerClaim,
+  mayBeEvicted: boolean,
+): Decision {
+  if (state === undefined) return claim.seq === 0 || mayBeEvicted ? APPEND : { kind: 'unknown-producer' }
+  if (state.storedSeq !== undefined) return { kind: 'gaps-differ', hadGaps: true }
+  if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
+  const isSameEpoch = claim.epoch === state.epoch
+  const expectedSeq = isSameEpoch ? seqAfter({ seq: state.lastSeq, isKafka: true }, 1) : 0
+  if (claim.seq === expectedSeq) return APPEND
+  const { recordCount } = claim
+  const lastSeq = seqAfter(claim, recordCount - 1)
+  const same = state.batches.find((batch) => batch.firstSeq === claim.seq && batch.lastSeq === lastSeq)
+  if (same === undefined || !isSameEpoch) return { kind: 'out-of-order', expectedSeq }
+  return { kind: 'duplicate', baseOffset: same.baseOffset, recordCount, appendedAtMs: same.appendedAtMs }
+}
+
+/**
  * Numbers continue across epochs. A new epoch may repeat earlier numbers with any content, because repeated work need not
  * give the same bytes. Within an epoch only an exact retry is a duplicate: anything else would be lost silently.
  */
@@ -117,7 +142,7 @@ export function afterAppend(
   claim: ProducerClaim,
   position: { readonly slot: number; readonly baseOffset: number | undefined; readonly appendedAtMs: number },
 ): ProducerState {
-  const lastSeq = claim.gaps === true ? claim.seq : claim.seq + claim.recordCount - 1
+  const lastSeq = claim.gaps === true ? claim.seq : seqAfter(claim, claim.recordCount - 1)
   const { baseOffset, appendedAtMs } = position
   const batch = { firstSeq: claim.seq, lastSeq, baseOffset, appendedAtMs, checksum: claim.checksum }
   const before = state?.epoch === claim.epoch ? state.batches.slice(1 - REMEMBERED_BATCHES_MAX) : []

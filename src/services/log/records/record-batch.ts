@@ -3,7 +3,12 @@ import { crc32 } from 'node:zlib'
 import { asBuffer, readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { Idempotency, RecordDraft } from '../port/record.ts'
+import {
+  BATCH_BYTES_MAX,
+  RECORDS_PER_APPEND_MAX,
+  type Idempotency,
+  type RecordDraft,
+} from '../port/record.ts'
 import {
   checkRecordEncoding,
   hasHeaders,
@@ -14,8 +19,10 @@ import {
   writeRecord,
 } from './record-codec.ts'
 
+/** A batch with more records is long. Readers get it in parts, so none of them decodes or sends more at once. */
 export const RECORDS_PER_BATCH_MAX = 1_000
-export const BATCH_BYTES_MAX = 16 * 1024 * 1024
+/** The sequence numbers of a Kafka producer wrap here. */
+export const KAFKA_SEQ_LIMIT = 2 ** 31
 /** Bytes of UTF-8. */
 export const PRODUCER_ID_BYTES_MAX = 64
 export const IDEMPOTENCY_KEY_BYTES_MAX = 255
@@ -28,10 +35,12 @@ const FINGERPRINT_BYTES = 32
  * | at | bytes      | what                                                                              |
  * |----|------------|-----------------------------------------------------------------------------------|
  * | 0  | 1          | version, 1                                                                         |
- * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps, 16 sparse |
+ * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps, 16 sparse, |
+ * |    |            | 32 long, 64 Kafka's rules                                                          |
  * | 2  | 8          | appendedAt, epoch milliseconds; written by the leader just before it proposes      |
- * | 10 | 2          | record count, 1..1000                                                              |
- * | 12 | 1 + n, 8, 8| producer: id, epoch, sequence of the first record                                  |
+ * | 10 | 2          | record count, 1..1000, or 0 in a long batch                                        |
+ * | 12 | 4          | long: record count, 1001..262144                                                   |
+ * |    | 1 + n, 8, 8| producer: id, epoch, sequence of the first record                                  |
  * |    | 2 + n, 32  | or idempotency key, fingerprint of the request                                     |
  * |    | 8          | expected offset of the first record                                                |
  * |    | 8 + 8 each | sparse, without other flags: the offset and append time of each record             |
@@ -47,6 +56,10 @@ const WITH_GAPS = 8
 /** Never proposed by a producer: such a batch holds copies of records that have offsets already. Feature level 3. */
 export const SPARSE = 16
 export const SPARSE_ROW_BYTES = 16
+/** Feature level 3. */
+const LONG = 32
+/** Only together with `BY_PRODUCER`. Feature level 3. */
+const BY_KAFKA_RULES = 64
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
 const COUNT_AT = 10
@@ -78,29 +91,46 @@ export interface BatchDraft {
  */
 export function encodeBatch(draft: BatchDraft): Buffer {
   const { records } = draft
-  invariant(records.length > 0, 'A batch has at least one record.')
-  if (records.length > RECORDS_PER_BATCH_MAX) {
-    const hint = `Send at most ${RECORDS_PER_BATCH_MAX} records in one batch.`
-    throw new SynodError('batch-too-large', `The batch has ${records.length} records.`, { hint })
-  }
   const lengths = records.map(recordLength)
+  const recordsBytes = lengths.reduce((sum, length) => sum + length, 0)
+  const body = startBatch(draft, records.length, recordsBytes)
+  let at = body.length - recordsBytes - 4 * records.length
+  for (const length of lengths) at = writeU32(body, length, at)
+  for (const record of records) at = writeRecord(body, record, at)
+  invariant(at === body.length, 'A batch has the computed length.')
+  return body
+}
+
+type BatchFields = Omit<BatchDraft, 'records'>
+
+/** Allocates a batch and writes its header. The caller fills the rest with the record lengths and the records. */
+export function startBatch(fields: BatchFields, recordCount: number, recordsBytes: number): Buffer {
+  invariant(recordCount > 0, 'A batch has at least one record.')
+  // The table of idempotency keys counts records in 16 bits.
+  const countMax = fields.idempotency?.kind === 'key' ? RECORDS_PER_BATCH_MAX : RECORDS_PER_APPEND_MAX
+  if (recordCount > countMax) {
+    const hint = `Send at most ${countMax} records in one batch.`
+    throw new SynodError('batch-too-large', `The batch has ${recordCount} records.`, { hint })
+  }
   const contentStart =
-    BATCH_FIXED_BYTES + idempotencyLength(draft) + (draft.expectedOffset === undefined ? 0 : 8)
-  const total = lengths.reduce((sum, length) => sum + length, contentStart + 4 * lengths.length)
+    BATCH_FIXED_BYTES +
+    (recordCount > RECORDS_PER_BATCH_MAX ? 4 : 0) +
+    idempotencyLength(fields, recordCount) +
+    (fields.expectedOffset === undefined ? 0 : 8)
+  const total = contentStart + 4 * recordCount + recordsBytes
   if (total > BATCH_BYTES_MAX) {
     const hint = `One batch has at most ${BATCH_BYTES_MAX} bytes: send fewer records at once.`
     throw new SynodError('batch-too-large', `The batch has ${total} bytes.`, { hint })
   }
   const body = Buffer.allocUnsafe(total)
-  let at = writeHeader(body, draft)
-  invariant(at === contentStart, 'A batch header has the computed length.')
-  for (const length of lengths) at = writeU32(body, length, at)
-  for (const record of records) at = writeRecord(body, record, at)
-  invariant(at === total, 'A batch has the computed length.')
+  invariant(
+    writeHeader(body, fields, recordCount) === contentStart,
+    'A batch header has the computed length.',
+  )
   return body
 }
 
-function idempotencyLength({ idempotency, records }: BatchDraft): number {
+function idempotencyLength({ idempotency }: BatchFields, recordCount: number): number {
   if (idempotency === undefined) return 0
   if (idempotency.kind === 'key') {
     invariant(idempotency.fingerprint.length === FINGERPRINT_BYTES, 'A fingerprint is a SHA-256.')
@@ -109,7 +139,7 @@ function idempotencyLength({ idempotency, records }: BatchDraft): number {
   requireCounter(idempotency.epoch, 'Producer-Epoch')
   requireCounter(idempotency.seq, 'Producer-Seq')
   // Near 2^53 a sum would be rounded back into the range.
-  if (idempotency.seq > Number.MAX_SAFE_INTEGER - (records.length - 1)) {
+  if (idempotency.seq > Number.MAX_SAFE_INTEGER - (recordCount - 1)) {
     const hint = 'Continue with a higher Producer-Epoch, from Producer-Seq 0.'
     throw new SynodError(
       'invalid-field',
@@ -138,16 +168,23 @@ function requireCounter(value: number, what: string): void {
 
 function writeHeader(
   body: Buffer,
-  { idempotency, expectedOffset, appendedAtMs, records }: BatchDraft,
+  { idempotency, expectedOffset, appendedAtMs }: BatchFields,
+  recordCount: number,
 ): number {
   body[0] = VERSION
   body[1] =
     (idempotency === undefined ? 0 : idempotency.kind === 'producer' ? BY_PRODUCER : BY_KEY) |
     (expectedOffset === undefined ? 0 : EXPECTS_OFFSET)
   setAppendedAt(body, appendedAtMs)
-  let at = writeU16(body, records.length, COUNT_AT)
+  const isLong = recordCount > RECORDS_PER_BATCH_MAX
+  let at = writeU16(body, isLong ? 0 : recordCount, COUNT_AT)
+  if (isLong) {
+    body[1] |= LONG
+    at = writeU32(body, recordCount, at)
+  }
   if (idempotency?.kind === 'producer') {
     if (idempotency.gaps === true) body[1] |= WITH_GAPS
+    if (idempotency.isKafka === true) body[1] |= BY_KAFKA_RULES
     const length = body.write(idempotency.id, at + 1)
     body[at] = length
     at = writeInt53(body, idempotency.seq, writeInt53(body, idempotency.epoch, at + 1 + length))
@@ -179,7 +216,36 @@ export function isPlainBatch(body: Uint8Array): boolean {
 
 /** For a batch that `encodeBatch` has made or `peekBatch` has checked. */
 export function recordCountOf(body: Uint8Array): number {
-  return readU16(body, COUNT_AT)
+  return body[1]! & LONG ? readU32(body, BATCH_FIXED_BYTES) : readU16(body, COUNT_AT)
+}
+
+/** Copies a long batch into batches that are not long. Their sequence numbers are those of their own first records. */
+export function splitBatch(body: Uint8Array): Buffer[] {
+  const bytes = asBuffer(body)
+  const { appendedAtMs, recordCount, idempotency, contentStart } = peekBatch(bytes)
+  const parts: Buffer[] = []
+  let start = contentStart + 4 * recordCount
+  for (let first = 0; first < recordCount; first += RECORDS_PER_BATCH_MAX) {
+    const count = Math.min(RECORDS_PER_BATCH_MAX, recordCount - first)
+    const lengths = bytes.subarray(contentStart + 4 * first, contentStart + 4 * (first + count))
+    let size = 0
+    for (let at = 0; at < lengths.length; at += 4) size += readU32(lengths, at)
+    const own =
+      idempotency?.kind === 'producer' ? { ...idempotency, seq: seqAfter(idempotency, first) } : undefined
+    const part = startBatch({ appendedAtMs, idempotency: own, expectedOffset: undefined }, count, size)
+    lengths.copy(part, part.length - size - lengths.length)
+    start += bytes.copy(part, part.length - size, start, start + size)
+    parts.push(part)
+  }
+  return parts
+}
+
+/** The sequence number that comes `count` records after `seq`. */
+export function seqAfter(
+  { seq, isKafka }: { readonly seq: number; readonly isKafka?: boolean | undefined },
+  count: number,
+): number {
+  return isKafka === true ? (seq + count) % KAFKA_SEQ_LIMIT : seq + count
 }
 
 /** Concatenates plain batches in order. Together they must fit the limits of one batch. */
@@ -236,7 +302,7 @@ export function hasUnknownFlag(body: Uint8Array): boolean {
   return (
     body.length >= BATCH_FIXED_BYTES &&
     body[0] === VERSION &&
-    (body[1]! & ~(BOTH | EXPECTS_OFFSET | WITH_GAPS)) !== 0
+    (body[1]! & ~(BOTH | EXPECTS_OFFSET | WITH_GAPS | LONG | BY_KAFKA_RULES)) !== 0
   )
 }
 
@@ -255,12 +321,23 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
   )
   requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
-  const recordCount = readU16(bytes, COUNT_AT)
   requireForm(
-    recordCount >= 1 && recordCount <= RECORDS_PER_BATCH_MAX,
+    (flags & BY_KAFKA_RULES) === 0 || (flags & (BY_PRODUCER | WITH_GAPS)) === BY_PRODUCER,
+    "A batch has Kafka's rules but no such producer.",
+  )
+  const isLong = (flags & LONG) !== 0
+  requireForm(
+    !isLong || (bytes.length >= BATCH_FIXED_BYTES + 4 && (flags & BY_KEY) === 0),
+    'A long batch has an invalid header.',
+  )
+  const recordCount = recordCountOf(bytes)
+  requireForm(
+    recordCount >= 1 &&
+      recordCount <= RECORDS_PER_APPEND_MAX &&
+      isLong === recordCount > RECORDS_PER_BATCH_MAX,
     'A batch has an invalid number of records.',
   )
-  let at = BATCH_FIXED_BYTES + (flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
+  let at = BATCH_FIXED_BYTES + (isLong ? 4 : flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
   let idempotency: Idempotency | undefined
   if (flags & BY_PRODUCER) {
     const length = bytes[at]!
@@ -270,6 +347,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence exceeds 2^53-1.')
     idempotency = { kind: 'producer', id, epoch, seq }
     if (flags & WITH_GAPS) idempotency = { ...idempotency, gaps: true }
+    if (flags & BY_KAFKA_RULES) idempotency = { ...idempotency, isKafka: true }
     at += 17 + length
   } else if (flags & BY_KEY) {
     requireForm(at + 2 <= bytes.length, 'A batch ends in its key.')

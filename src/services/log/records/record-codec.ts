@@ -8,25 +8,32 @@ import {
   type TextOrBytes,
 } from '../port/record.ts'
 import { readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
+import { hasJsonSyntax, OPEN_BRACE, OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { SynodError } from '../../../base/errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
-export const STORED_KEY_BYTES_MAX = 64 * 1024
-export const HEADERS_PER_RECORD_MAX = 128
-export const HEADER_NAME_BYTES_MAX = 256
-export const HEADER_VALUE_BYTES_MAX = 32 * 1024
+export const HEADERS_PER_RECORD_MAX = 0xffff
+/** A record beyond these limits is wide. HTTP's limits are lower. */
+export const NARROW_MAX = {
+  keyBytes: 64 * 1024,
+  headers: 128,
+  nameBytes: 256,
+  valueBytes: 32 * 1024,
+} as const
 
 /**
  * One record of RecordBatch version 1, big-endian; its length is stored in the batch's header.
  *
  * | bytes     | what                                                                                  |
  * |-----------|---------------------------------------------------------------------------------------|
- * | 1         | form in bits 0-1; bits 2-5: timestamp, key, content type, headers follow; 6-7 zero     |
+ * | 1         | form in bits 0-1; bits 2-5: timestamp, key, content type, headers follow               |
+ * |           | bit 6: wide; bit 7: readers find the form. Both need feature level 3                   |
  * | 8         | the producer's timestamp, signed epoch milliseconds                                    |
  * | 4 + n     | key                                                                                    |
  * | 2 + n     | content type                                                                           |
  * | 2, then each 2 + n, 2 + n | header count, then name and value                                      |
+ * | 2, then each 4 + n, 4 + n | or the same in a wide record, where the length -1 is a null value      |
  * | the rest  | value, empty for a tombstone                                                           |
  */
 const FORMS: readonly RecordForm[] = ['json', 'text', 'bytes', 'tombstone']
@@ -36,7 +43,9 @@ const HAS_TIMESTAMP = 1 << 2
 const HAS_KEY = 1 << 3
 const HAS_CONTENT_TYPE = 1 << 4
 const HAS_HEADERS = 1 << 5
-const UNUSED_MASK = 0b11000000
+const WIDE = 1 << 6
+const FORM_UNKNOWN = 1 << 7
+const NULL_LENGTH = 0xffff_ffff
 
 function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {
   throw new SynodError(code, detail, { hint })
@@ -70,24 +79,36 @@ export function recordLength(record: RecordDraft): number {
     }
     length += 8
   }
-  if (record.key !== undefined) length += 4 + boundedLength(record.key, 'key', STORED_KEY_BYTES_MAX)
+  if (record.key !== undefined) length += 4 + Buffer.byteLength(record.key)
   if (record.contentType !== undefined) {
     length += 2 + boundedLength(record.contentType, 'content type', CONTENT_TYPE_BYTES_MAX)
   }
-  if (record.headers.length > 0) length += headersLength(record.headers)
+  if (record.headers.length > 0) length += headersLength(record.headers, isWide(record))
   return length
 }
 
-function headersLength(headers: RecordDraft['headers']): number {
+function isWide({ key, headers }: RecordDraft): boolean {
+  if (headers.length > NARROW_MAX.headers || (key !== undefined && exceeds(key, NARROW_MAX.keyBytes)))
+    return true
+  for (const [name, value] of headers)
+    if (value === null || exceeds(name, NARROW_MAX.nameBytes) || exceeds(value, NARROW_MAX.valueBytes))
+      return true
+  return false
+}
+
+/** A unit of UTF-16 takes at most three bytes, so a short field needs no measuring. */
+function exceeds(field: TextOrBytes, bytesMax: number): boolean {
+  return 3 * field.length > bytesMax && Buffer.byteLength(field) > bytesMax
+}
+
+function headersLength(headers: RecordDraft['headers'], hasWideLengths: boolean): number {
   if (headers.length > HEADERS_PER_RECORD_MAX) {
     const hint = `A record has at most ${HEADERS_PER_RECORD_MAX} headers.`
     reject('invalid-field', `A record has ${headers.length} headers.`, hint)
   }
   let length = 2
-  for (const [name, value] of headers) {
-    length += 4 + boundedLength(name, 'header name', HEADER_NAME_BYTES_MAX)
-    length += boundedLength(value, 'header value', HEADER_VALUE_BYTES_MAX)
-  }
+  for (const [name, value] of headers)
+    length += (hasWideLengths ? 8 : 4) + Buffer.byteLength(name) + Buffer.byteLength(value ?? '')
   return length
 }
 
@@ -104,9 +125,17 @@ function writeField16(into: Buffer, field: TextOrBytes, at: number): number {
   return at + 2 + length
 }
 
+function writeField32(into: Buffer, field: TextOrBytes | null, at: number): number {
+  if (field === null) return writeU32(into, NULL_LENGTH, at)
+  const length = writeField(into, field, at + 4)
+  writeU32(into, length, at)
+  return at + 4 + length
+}
+
 /** Writes a record that `recordLength` has validated. Returns the position after it. */
 export function writeRecord(into: Buffer, record: RecordDraft, start: number): number {
-  let flags = FORMS.indexOf(record.form)
+  let flags = record.form === 'unknown' ? FORM_UNKNOWN : FORMS.indexOf(record.form)
+  if ((record.key !== undefined || record.headers.length > 0) && isWide(record)) flags |= WIDE
   let at = start + 1
   if (record.timestampMs !== undefined) {
     flags |= HAS_TIMESTAMP
@@ -114,9 +143,7 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   }
   if (record.key !== undefined) {
     flags |= HAS_KEY
-    const length = writeField(into, record.key, at + 4)
-    writeU32(into, length, at)
-    at += 4 + length
+    at = writeField32(into, record.key, at)
   }
   if (record.contentType !== undefined) {
     flags |= HAS_CONTENT_TYPE
@@ -125,7 +152,11 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   if (record.headers.length > 0) {
     flags |= HAS_HEADERS
     at = writeU16(into, record.headers.length, at)
-    for (const [name, value] of record.headers) at = writeField16(into, value, writeField16(into, name, at))
+    for (const [name, value] of record.headers)
+      at =
+        flags & WIDE
+          ? writeField32(into, value, writeField32(into, name, at))
+          : writeField16(into, value!, writeField16(into, name, at))
   }
   into[start] = flags
   into.set(record.value, at)
@@ -137,6 +168,7 @@ class RecordReader {
   readonly #bytes: Buffer
   readonly #end: number
   #at: number
+  #isWide = false
 
   constructor(bytes: Buffer, start: number, end: number) {
     this.#bytes = bytes
@@ -158,7 +190,7 @@ class RecordReader {
 
   flags(): number {
     const flags = this.#bytes[this.take(1)]!
-    requireForm((flags & UNUSED_MASK) === 0, 'A record has an unknown flag.')
+    this.#isWide = (flags & WIDE) !== 0
     return flags
   }
 
@@ -174,8 +206,17 @@ class RecordReader {
 
   keyLength(): number {
     const length = readU32(this.#bytes, this.take(4))
-    requireForm(length <= STORED_KEY_BYTES_MAX, 'A key exceeds its limit.')
+    requireForm(length <= NARROW_MAX.keyBytes || this.#isWide, 'A key exceeds its limit.')
     return length
+  }
+
+  headerCount(): number {
+    return this.length16(this.#isWide ? HEADERS_PER_RECORD_MAX : NARROW_MAX.headers)
+  }
+
+  /** The length of a header's name or value, or `NULL_LENGTH`. */
+  headerLength(narrowMax: number): number {
+    return this.#isWide ? readU32(this.#bytes, this.take(4)) : this.length16(narrowMax)
   }
 
   textOrBytes(length: number): TextOrBytes {
@@ -205,11 +246,12 @@ export function checkRecordEncoding(
   if (flags & HAS_KEY) reader.take(reader.keyLength())
   if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
   if (flags & HAS_HEADERS) {
-    const count = reader.length16(HEADERS_PER_RECORD_MAX)
+    const count = reader.headerCount()
     for (let index = 0; index < count; index++) {
-      const nameStart = reader.take(reader.length16(HEADER_NAME_BYTES_MAX))
+      const nameStart = reader.take(reader.headerLength(NARROW_MAX.nameBytes))
       onHeaderName?.(nameStart, reader.at)
-      reader.take(reader.length16(HEADER_VALUE_BYTES_MAX))
+      const length = reader.headerLength(NARROW_MAX.valueBytes)
+      if (length !== NULL_LENGTH) reader.take(length)
     }
   }
   checkValueLength(flags, end - reader.at)
@@ -233,6 +275,7 @@ export function isTombstoneRecord(record: Buffer): boolean {
 
 function checkValueLength(flags: number, length: number): void {
   requireForm(length <= VALUE_BYTES_MAX, 'A value exceeds its limit.')
+  requireForm((flags & FORM_UNKNOWN) === 0 || (flags & FORM_MASK) === 0, 'A record has two forms.')
   requireForm((flags & FORM_MASK) !== TOMBSTONE || length === 0, 'A tombstone has a value.')
 }
 
@@ -257,7 +300,7 @@ export function readStoredRecord(
   const value = bytes.subarray(reader.at, position.end)
   return {
     offset: position.offset,
-    form: FORMS[flags & FORM_MASK]!,
+    form: flags & FORM_UNKNOWN ? formOf(value) : FORMS[flags & FORM_MASK]!,
     key,
     value,
     contentType,
@@ -266,14 +309,22 @@ export function readStoredRecord(
   }
 }
 
+/** The form that HTTP gives a body without a content type. */
+function formOf(value: Buffer): RecordForm {
+  if (!isUtf8(value)) return 'bytes'
+  const first = value[skipBlank(value, 0)]
+  return (first === OPEN_BRACE || first === OPEN_BRACKET) && hasJsonSyntax(value) ? 'json' : 'text'
+}
+
 const NO_HEADERS: StoredRecord['headers'] = []
 
 function readHeaders(reader: RecordReader): StoredRecord['headers'] {
   const headers: RecordHeader[] = []
-  const count = reader.length16(HEADERS_PER_RECORD_MAX)
+  const count = reader.headerCount()
   for (let index = 0; index < count; index++) {
-    const name = reader.text(reader.length16(HEADER_NAME_BYTES_MAX))
-    headers.push([name, reader.textOrBytes(reader.length16(HEADER_VALUE_BYTES_MAX))])
+    const name = reader.text(reader.headerLength(NARROW_MAX.nameBytes))
+    const length = reader.headerLength(NARROW_MAX.valueBytes)
+    headers.push([name, length === NULL_LENGTH ? null : reader.textOrBytes(length)])
   }
   return headers
 }

@@ -143,10 +143,10 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     if (idempotency === undefined) return
     this.#hasChanges = true
     if (idempotency.kind === 'producer') {
-      const { id, epoch, seq, gaps } = idempotency
+      const { id, epoch, seq, gaps, isKafka } = idempotency
       this.#producers.set(
         id,
-        afterAppend(this.producer(id), { epoch, seq, gaps, recordCount, checksum }, position),
+        afterAppend(this.producer(id), { epoch, seq, gaps, isKafka, recordCount, checksum }, position),
       )
     } else {
       const fingerprint = fingerprintText(idempotency.fingerprint)
@@ -160,7 +160,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     slot: Slot,
     appendedAtMs: number,
   ): void {
-    if (idempotency?.kind !== 'producer') return
+    if (idempotency?.kind !== 'producer' || idempotency.gaps !== true) return
     const state = this.producer(idempotency.id)!
     const claim = { ...idempotency, recordCount, checksum }
     if (!isNewClaim(state, claim)) return

@@ -13,6 +13,7 @@ import { batch, dataAt, entryAt, key, noopAt, producer } from '../../../replicat
 
 /** A view that knows producer 'p' at epoch 1 up to sequence 0, and nothing else. */
 const view: DuplicateView = {
+  producerCount: 1,
   nextOffset: 7,
   producer: (id) =>
     id === 'p'

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import {
+  BATCH_BYTES_MAX,
   CONTENT_TYPE_BYTES_MAX,
   type Idempotency,
   type RecordDraft,
 } from '../../../../src/services/log/port/record.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import {
-  BATCH_BYTES_MAX,
   checkBatch,
   contentChecksum,
   encodeBatch,
@@ -20,10 +20,7 @@ import {
 } from '../../../../src/services/log/records/record-batch.ts'
 import { batchBody, committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
 import {
-  HEADER_NAME_BYTES_MAX,
-  HEADER_VALUE_BYTES_MAX,
   HEADERS_PER_RECORD_MAX,
-  STORED_KEY_BYTES_MAX,
   MalformedBatchError,
   VALUE_BYTES_MAX,
 } from '../../../../src/services/log/records/record-codec.ts'
@@ -275,11 +272,8 @@ test('each part of a record passes at its bound and is rejected beyond it', () =
       }),
     )
   const bounds: [number, (length: number) => Partial<RecordDraft>][] = [
-    [STORED_KEY_BYTES_MAX, (length) => ({ key: 'k'.repeat(length) })],
     [CONTENT_TYPE_BYTES_MAX, (length) => ({ contentType: 't'.repeat(length) })],
     [HEADERS_PER_RECORD_MAX, (length) => ({ headers: Array.from({ length }, () => ['n', 'v'] as const) })],
-    [HEADER_NAME_BYTES_MAX, (length) => ({ headers: [['n'.repeat(length), '']] })],
-    [HEADER_VALUE_BYTES_MAX, (length) => ({ headers: [['', 'v'.repeat(length)]] })],
   ]
   for (const [max, change] of bounds) {
     make(change(max))()
