@@ -74,7 +74,7 @@ export class PartitionLog implements Log {
 
   /** `callOf` replaces the call that takes the encoded batch to the leader. */
   async append(
-    { topic, partition, records, idempotency, expectedOffset, acks, holder }: AppendRequest,
+    { topic, partition, records, idempotency, expectedOffset, transaction, acks, holder }: AppendRequest,
     callOf?: (batch: Buffer, timeoutMs: number) => readonly [Call<unknown, AppendReceipt>, unknown],
   ): Promise<AppendReceipt> {
     if (topic.config.closed) {
@@ -82,7 +82,7 @@ export class PartitionLog implements Log {
         hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
       })
     }
-    const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
+    const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset, transaction })
     const timeoutMs = this.#produceTimeoutMs
     const other = callOf?.(batch, timeoutMs)
     const call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append

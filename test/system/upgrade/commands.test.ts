@@ -155,9 +155,9 @@ test('level 2 gets no command or field that brokers of commit e0c1003c would sto
   }
 })
 
-test('a batch with an unknown flag is never skipped', () => {
+test('a batch of a newer version is never skipped', () => {
   const entry = dataAt(1, batch({}))
-  entry.body[1] = 0x80
+  entry.body[0] = 2
   assert.throws(() => new RecordMachine(DEFAULT_TOPIC_CONFIG).apply(entry), {
     name: 'IncompatibleVersionError',
   })

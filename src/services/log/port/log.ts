@@ -2,6 +2,7 @@ import type { Holder } from '../../../base/pools/holder.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, TextOrBytes } from './record.ts'
 import type { Selection } from './selection.ts'
+import type { TransactionRef } from './transaction.ts'
 import type { Topic } from '../../../base/topic.ts'
 
 /** Produce and read for every partition of the cluster. Each call works at any broker, and rejects with a SynodError. */
@@ -48,6 +49,8 @@ export interface AppendRequest {
   readonly expectedOffset: number | undefined
   /** Only for a topic with a key index. They add the errors of `LatestValues`, and 'key-changed' {keyOffset}. */
   readonly conditions?: readonly KeyCondition[] | undefined
+  /** Readers get the records only after its commit. It adds 'transaction-ended', 'too-many-transactions' and 'transactions-disabled'. */
+  readonly transaction?: TransactionRef | undefined
   readonly acks: 'majority' | 'all'
   /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined

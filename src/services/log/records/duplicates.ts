@@ -21,18 +21,19 @@ export interface OfferedBatch extends BatchHeader {
 /** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
 export function readOffered(body: Uint8Array): OfferedBatch {
   const header = checkBatch(body)
-  const { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart } = header
+  const { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart } = header
   const isCompared =
     idempotency !== undefined && !(idempotency.kind === 'producer' && idempotency.isKafka === true)
   const checksum = isCompared ? contentChecksum(body, header) : 0
-  return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart, checksum }
+  return { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart, checksum }
 }
 
 /** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */
 export function batchOf(entry: Entry): OfferedBatch | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
   // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
-  if (hasUnknownFlag(entry.body)) throw unknownFeature(`batch flags ${entry.body[1]}`)
+  if (hasUnknownFlag(entry.body))
+    throw unknownFeature(`batch flags ${entry.body[1]} of version ${entry.body[0]}`)
   try {
     const batch = readOffered(entry.body)
     return batch.recordCount === entry.recordCount ? batch : undefined

@@ -9,6 +9,7 @@ import {
   type Idempotency,
   type RecordDraft,
 } from '../port/record.ts'
+import type { Marker, TransactionRef } from '../port/transaction.ts'
 import {
   checkRecordEncoding,
   hasHeaders,
@@ -36,10 +37,11 @@ const FINGERPRINT_BYTES = 32
  * |----|------------|-----------------------------------------------------------------------------------|
  * | 0  | 1          | version, 1                                                                         |
  * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps, 16 sparse, |
- * |    |            | 32 long, 64 Kafka's rules                                                          |
+ * |    |            | 32 long, 64 Kafka's rules, 128 transaction                                         |
  * | 2  | 8          | appendedAt, epoch milliseconds; written by the leader just before it proposes      |
  * | 10 | 2          | record count, 1..1000, or 0 in a long batch                                        |
  * | 12 | 4          | long: record count, 1001..262144                                                   |
+ * |    | 8, 8, 1    | transaction: producer id, serial, and 0 or a marker: 1, +2 commit, +4 takes an offset |
  * |    | 1 + n, 8, 8| producer: id, epoch, sequence of the first record                                  |
  * |    | 2 + n, 32  | or idempotency key, fingerprint of the request                                     |
  * |    | 8          | expected offset of the first record                                                |
@@ -60,6 +62,12 @@ export const SPARSE_ROW_BYTES = 16
 const LONG = 32
 /** Only together with `BY_PRODUCER`. Feature level 3. */
 const BY_KAFKA_RULES = 64
+/** Feature level 3. */
+const IN_TRANSACTION = 128
+const TRANSACTION_BYTES = 17
+const MARKER = { is: 1, commits: 2, takesOffset: 4 }
+/** No flag is left, so the next extension takes one of the versions up to here. */
+const RESERVED_VERSION_MAX = 15
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
 const COUNT_AT = 10
@@ -73,6 +81,7 @@ export interface BatchHeader {
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined
+  readonly transaction: TransactionRef | Marker | undefined
   /** Where the record lengths begin. From here on, a retried batch has the same bytes as the original. */
   readonly contentStart: number
 }
@@ -83,6 +92,7 @@ export interface BatchDraft {
   readonly appendedAtMs: number
   readonly idempotency: Idempotency | undefined
   readonly expectedOffset: number | undefined
+  readonly transaction?: TransactionRef | Marker | undefined
 }
 
 /**
@@ -115,6 +125,7 @@ export function startBatch(fields: BatchFields, recordCount: number, recordsByte
   const contentStart =
     BATCH_FIXED_BYTES +
     (recordCount > RECORDS_PER_BATCH_MAX ? 4 : 0) +
+    (fields.transaction === undefined ? 0 : TRANSACTION_BYTES) +
     idempotencyLength(fields, recordCount) +
     (fields.expectedOffset === undefined ? 0 : 8)
   const total = contentStart + 4 * recordCount + recordsBytes
@@ -168,7 +179,7 @@ function requireCounter(value: number, what: string): void {
 
 function writeHeader(
   body: Buffer,
-  { idempotency, expectedOffset, appendedAtMs }: BatchFields,
+  { idempotency, expectedOffset, appendedAtMs, transaction }: BatchFields,
   recordCount: number,
 ): number {
   body[0] = VERSION
@@ -181,6 +192,15 @@ function writeHeader(
   if (isLong) {
     body[1] |= LONG
     at = writeU32(body, recordCount, at)
+  }
+  if (transaction !== undefined) {
+    body[1] |= IN_TRANSACTION
+    at = writeInt53(body, transaction.serial, writeInt53(body, transaction.producerId, at))
+    body[at++] = isMarker(transaction)
+      ? MARKER.is |
+        (transaction.isCommit ? MARKER.commits : 0) |
+        (transaction.takesOffset ? MARKER.takesOffset : 0)
+      : 0
   }
   if (idempotency?.kind === 'producer') {
     if (idempotency.gaps === true) body[1] |= WITH_GAPS
@@ -197,6 +217,39 @@ function writeHeader(
   if (expectedOffset === undefined) return at
   requireCounter(expectedOffset, 'Expected-Offset')
   return writeInt53(body, expectedOffset, at)
+}
+
+/** A marker is a batch of one empty record, so that the index and the caches find its offset like any other. */
+export function encodeMarker(marker: Marker): Buffer {
+  const empty = { key: undefined, value: Buffer.alloc(0), contentType: undefined, timestampMs: undefined }
+  const records = [{ ...empty, form: 'tombstone', headers: [] } as const]
+  return encodeBatch({
+    records,
+    appendedAtMs: 0,
+    idempotency: undefined,
+    expectedOffset: undefined,
+    transaction: marker,
+  })
+}
+
+export function isMarker(transaction: TransactionRef | undefined): transaction is Marker {
+  return transaction !== undefined && 'isCommit' in transaction
+}
+
+/** Reads only these fields. Throws `MalformedBatchError`. */
+export function transactionOf(body: Uint8Array): TransactionRef | Marker | undefined {
+  if ((body[1]! & IN_TRANSACTION) === 0) return undefined
+  const bytes = asBuffer(body)
+  const at = BATCH_FIXED_BYTES + (bytes[1]! & LONG ? 4 : 0)
+  const [producerId, serial, role] = [readUint53(bytes, at), readUint53(bytes, at + 8), bytes[at + 16]]
+  if (role === 0) return { producerId, serial }
+  requireForm(role !== undefined && role < 8 && (role & MARKER.is) !== 0, 'A marker is invalid.')
+  return {
+    producerId,
+    serial,
+    isCommit: (role & MARKER.commits) !== 0,
+    takesOffset: (role & MARKER.takesOffset) !== 0,
+  }
 }
 
 /** A copy of the batch with this expected offset, in place of any other. */
@@ -222,7 +275,7 @@ export function recordCountOf(body: Uint8Array): number {
 /** Copies a long batch into batches that are not long. Their sequence numbers are those of their own first records. */
 export function splitBatch(body: Uint8Array): Buffer[] {
   const bytes = asBuffer(body)
-  const { appendedAtMs, recordCount, idempotency, contentStart } = peekBatch(bytes)
+  const { appendedAtMs, recordCount, idempotency, transaction, contentStart } = peekBatch(bytes)
   const parts: Buffer[] = []
   let start = contentStart + 4 * recordCount
   for (let first = 0; first < recordCount; first += RECORDS_PER_BATCH_MAX) {
@@ -232,7 +285,11 @@ export function splitBatch(body: Uint8Array): Buffer[] {
     for (let at = 0; at < lengths.length; at += 4) size += readU32(lengths, at)
     const own =
       idempotency?.kind === 'producer' ? { ...idempotency, seq: seqAfter(idempotency, first) } : undefined
-    const part = startBatch({ appendedAtMs, idempotency: own, expectedOffset: undefined }, count, size)
+    const part = startBatch(
+      { appendedAtMs, idempotency: own, expectedOffset: undefined, transaction },
+      count,
+      size,
+    )
     lengths.copy(part, part.length - size - lengths.length)
     start += bytes.copy(part, part.length - size, start, start + size)
     parts.push(part)
@@ -297,13 +354,12 @@ export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
   writeInt53(asBuffer(body), appendedAtMs, APPENDED_AT)
 }
 
-/** Whether a newer version wrote the batch. Every extension of the format takes a new flag and a feature level. */
+/** Whether a newer version wrote the batch. Every extension of the format takes a feature level. */
 export function hasUnknownFlag(body: Uint8Array): boolean {
-  return (
-    body.length >= BATCH_FIXED_BYTES &&
-    body[0] === VERSION &&
-    (body[1]! & ~(BOTH | EXPECTS_OFFSET | WITH_GAPS | LONG | BY_KAFKA_RULES)) !== 0
-  )
+  if (body.length < BATCH_FIXED_BYTES) return false
+  return body[0] === VERSION
+    ? (body[1]! & SPARSE) !== 0
+    : body[0]! > VERSION && body[0]! <= RESERVED_VERSION_MAX
 }
 
 /** Decodes the header and checks that the record lengths fill the body exactly. Throws `MalformedBatchError`. */
@@ -338,6 +394,8 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     'A batch has an invalid number of records.',
   )
   let at = BATCH_FIXED_BYTES + (isLong ? 4 : flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
+  const transaction = transactionOf(bytes)
+  if (transaction !== undefined) at += TRANSACTION_BYTES
   let idempotency: Idempotency | undefined
   if (flags & BY_PRODUCER) {
     const length = bytes[at]!
@@ -363,7 +421,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     at += 8
   }
   checkLengths(bytes, at, recordCount)
-  return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart: at }
+  return { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart: at }
 }
 
 /**

@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import {
   BATCH_BYTES_MAX,
   CONTENT_TYPE_BYTES_MAX,
+  RECORDS_PER_APPEND_MAX,
   type Idempotency,
   type RecordDraft,
 } from '../../../../src/services/log/port/record.ts'
@@ -15,7 +16,6 @@ import {
   IDEMPOTENCY_KEY_BYTES_MAX,
   peekBatch,
   PRODUCER_ID_BYTES_MAX,
-  RECORDS_PER_BATCH_MAX,
   setAppendedAt,
 } from '../../../../src/services/log/records/record-batch.ts'
 import { batchBody, committedBatch } from '../../../../src/services/log/records/committed-batch.ts'
@@ -221,7 +221,7 @@ test('impossible flags, versions, marks and names are malformed', () => {
     assert.throws(() => peekBatch(body), MalformedBatchError, `byte ${at} = ${byte}`)
   }
   const body = batch({ values: [''] })
-  body[body.length - 1] = 0b11000000
+  body[body.length - 1] = 0b11000001
   assert.throws(() => checkBatch(body), MalformedBatchError)
   const tombstone = batch({ values: ['x'] })
   tombstone[tombstone.length - 2] = 3
@@ -242,8 +242,8 @@ test('a committed batch decodes its records once, on first use', () => {
 })
 
 test('the largest batch of records passes, one more is rejected', () => {
-  const values = Array.from({ length: RECORDS_PER_BATCH_MAX }, () => 'v')
-  assert.equal(checkBatch(batch({ values })).recordCount, RECORDS_PER_BATCH_MAX)
+  const values = Array.from({ length: RECORDS_PER_APPEND_MAX }, () => 'v')
+  assert.equal(checkBatch(batch({ values })).recordCount, RECORDS_PER_APPEND_MAX)
   assert.throws(() => batch({ values: [...values, 'v'] }), refusal('batch-too-large'))
 })
 
