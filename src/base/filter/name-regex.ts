@@ -1,0 +1,178 @@
+import type { FilterSteps } from './steps.ts'
+
+export const NAME_REGEX_CHARS_MAX = 4_096
+const DEPTH_MAX = 100
+const REPEAT_MAX = 1_000
+const QUANTIFIER = /[*+?]|\{(\d+)(,(\d*))?\}/y
+const GROUP_START = /\((?:\?(?:P?<\w+>|([imsU]*)(?:-([imsU]+))?([:)])))?/y
+const CLASS_NAME = /\[:(\w+):\]/y
+/** Each pair of characters is a range. */
+// prettier-ignore
+const CLASSES = new Map(Object.entries({
+  d: '09', w: '09AZ__az', s: '\t\r  ', digit: '09', word: '09AZ__az', alpha: 'AZaz', alnum: '09AZaz', lower: 'az', upper: 'AZ',
+  xdigit: '09AFaf',
+}))
+
+export class RegexMistake extends Error {}
+
+/** Maps the places in the name where this part may begin to those where it may end. */
+type Part = (starts: ReadonlySet<number>, name: string, steps: FilterSteps) => ReadonlySet<number>
+
+/**
+ * Compiles a regular expression in RE2's syntax that must cover a whole name of ASCII characters. The runtime's `RegExp` could
+ * backtrack for minutes, but this follows all alternatives at once, and counts its steps. Error: `RegexMistake`.
+ */
+export function compileNameRegex(text: string): (name: string, steps: FilterSteps) => boolean {
+  if (text.length > NAME_REGEX_CHARS_MAX)
+    throw new RegexMistake(`it has more than ${NAME_REGEX_CHARS_MAX} characters`)
+  const whole = new RegexParser(text).parse()
+  return (name, steps) => whole(new Set([0]), name, steps).has(name.length)
+}
+
+class RegexParser {
+  readonly #text: string
+  #at = 0
+  #ignoresCase = false
+
+  constructor(text: string) {
+    this.#text = text
+  }
+
+  parse(): Part {
+    const part = this.#alternatives(0)
+    if (this.#at < this.#text.length) throw new RegexMistake("a ')' has no '('")
+    return part
+  }
+
+  #alternatives(depth: number): Part {
+    if (depth > DEPTH_MAX) throw new RegexMistake('it is nested too deeply')
+    const branches: Part[][] = [[]]
+    while (this.#at < this.#text.length && this.#text[this.#at] !== ')') {
+      if (this.#take('|')) branches.push([])
+      else branches.at(-1)!.push(this.#repeated(this.#atom(depth)))
+    }
+    return (starts, name, steps) => {
+      const ends = new Set<number>()
+      for (const parts of branches) {
+        let places = starts
+        for (const part of parts) if ((places = part(places, name, steps)).size === 0) break
+        steps.take(1 + places.size)
+        for (const place of places) ends.add(place)
+      }
+      return ends
+    }
+  }
+
+  #repeated(part: Part): Part {
+    const [sign, from, comma, to] = this.#match(QUANTIFIER) ?? []
+    if (sign === undefined) return part
+    // A lazy repetition covers the same names.
+    this.#take('?')
+    const min = Number(from ?? sign === '+')
+    const max = sign === '?' ? 1 : from !== undefined && comma === undefined ? min : Number(to || Infinity)
+    if (min > Math.min(max, REPEAT_MAX)) throw new RegexMistake(`'${sign}' is not a valid repetition`)
+    return (starts, name, steps) => {
+      let places = starts
+      for (let count = 0; count < min && places.size > 0; count++) places = part(places, name, steps)
+      const ends = new Set(places)
+      for (let count = min; count < max && places.size > 0; count++) {
+        places = new Set([...part(places, name, steps)].filter((place) => !ends.has(place)))
+        for (const place of places) ends.add(place)
+      }
+      return ends
+    }
+  }
+
+  #atom(depth: number): Part {
+    if (this.#match(QUANTIFIER)) throw new RegexMistake('a repetition has nothing to repeat')
+    if (this.#take('^') || this.#take('\\A')) return anchor(() => 0)
+    if (this.#take('$') || this.#take('\\z')) return anchor(({ length }) => length)
+    const [opening, on = '', off = '', end] = this.#match(GROUP_START) ?? []
+    if (opening === undefined) return oneOf(this.#characters())
+    const before = this.#ignoresCase
+    this.#ignoresCase = (before || on.includes('i')) && !off.includes('i')
+    if (end === ')') return NOTHING
+    const part = this.#alternatives(depth + 1)
+    if (!this.#take(')')) throw new RegexMistake("a '(' has no ')'")
+    this.#ignoresCase = before
+    return part
+  }
+
+  #characters(): Uint8Array {
+    if (this.#take('.')) return new Uint8Array(128).fill(1)
+    const isList = this.#take('[')
+    const isNegated = isList && this.#take('^')
+    const table = new Uint8Array(128)
+    do {
+      const ranges = this.#ranges(isList)
+      for (let at = 0; at < ranges.length; at += 2)
+        table.fill(1, ranges.charCodeAt(at), ranges.charCodeAt(at + 1) + 1)
+    } while (isList && !this.#take(']'))
+    if (this.#ignoresCase)
+      for (let upper = 65; upper <= 90; upper++)
+        table[upper] = table[upper + 32] = table[upper]! | table[upper + 32]!
+    return isNegated ? table.map((bit) => 1 - bit) : table
+  }
+
+  /** A character, a range or a named class, in the form of `CLASSES`. */
+  #ranges(isList: boolean): string {
+    const [, className] = (isList && this.#match(CLASS_NAME)) || []
+    const [, letter] = this.#match(/\\([a-z\d])/iy) ?? []
+    if ((className ?? letter) !== undefined) {
+      const ranges = CLASSES.get(className ?? letter!.toLowerCase())
+      if (ranges === undefined) throw new RegexMistake(`'${className ?? `\\${letter}`}' is not supported`)
+      return letter === letter?.toLowerCase() ? ranges : complementOf(ranges)
+    }
+    const first = this.#character()
+    const last = isList && this.#match(/-(?!\])/y) ? this.#character() : first
+    if (last < first) throw new RegexMistake(`the range '${first}-${last}' runs backwards`)
+    return first + last
+  }
+
+  #character(): string {
+    this.#take('\\')
+    const character = this.#text[this.#at++]
+    if (character === undefined) throw new RegexMistake('it ends too early')
+    return character
+  }
+
+  #take(token: string): boolean {
+    const isNext = this.#text.startsWith(token, this.#at)
+    if (isNext) this.#at += token.length
+    return isNext
+  }
+
+  #match(token: RegExp): (string | undefined)[] | undefined {
+    token.lastIndex = this.#at
+    const found = token.exec(this.#text) ?? undefined
+    if (found !== undefined) this.#at = token.lastIndex
+    return found
+  }
+}
+
+function oneOf(table: Uint8Array): Part {
+  return (starts, name, steps) => {
+    steps.take(starts.size)
+    const ends = new Set<number>()
+    for (const place of starts) if (table[name.charCodeAt(place)] === 1) ends.add(place + 1)
+    return ends
+  }
+}
+
+function anchor(placeIn: (name: string) => number): Part {
+  return (starts, name, steps) => {
+    steps.take(1)
+    return new Set(starts.has(placeIn(name)) ? [placeIn(name)] : [])
+  }
+}
+
+const NOTHING: Part = (starts, _name, steps) => {
+  steps.take(starts.size)
+  return starts
+}
+
+/** The ranges must be ascending. */
+function complementOf(ranges: string): string {
+  const inner = Array.from(ranges, (edge, at) => edge.charCodeAt(0) + (at % 2 === 0 ? -1 : 1))
+  return String.fromCharCode(0, ...inner, 127)
+}

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { compileNameRegex, RegexMistake } from '../../../src/base/filter/name-regex.ts'
+import { FilterSteps, TooManySteps } from '../../../src/base/filter/steps.ts'
+
+const covers = (regex: string, name: string) => compileNameRegex(regex)(name, new FilterSteps(50_000))
+
+test("a regular expression covers the same names as the runtime's", () => {
+  const atoms = String.raw`a b - . \. \d \D \w \W [a-b] [^a] [\d_-] [^\W] (^) ($)`.split(' ')
+  const quantifier = fc.constantFrom('', '', '', '*', '+', '?', '*?', '{2}', '{0,2}', '{1,}')
+  const regexOf = (depth: number): fc.Arbitrary<string> => {
+    const plain = fc.constantFrom(...atoms)
+    const atom =
+      depth === 0
+        ? plain
+        : fc.oneof(
+            plain,
+            regexOf(depth - 1).map((inner) => `(?:${inner})`),
+          )
+    const branch = fc
+      .array(fc.tuple(atom, quantifier), { maxLength: 3 })
+      .map((parts) => parts.flat().join(''))
+    return fc.array(branch, { minLength: 1, maxLength: 2 }).map((branches) => branches.join('|'))
+  }
+  const name = fc.string({ unit: fc.constantFrom('a', 'b', '1', '-', '.', '_'), maxLength: 4 })
+  const isSame = (regex: string, text: string) =>
+    covers(regex, text) === new RegExp(`^(?:${regex})$`).test(text)
+  fc.assert(fc.property(regexOf(2), name, isSame), { numRuns: 2_000 })
+})
+
+test('it knows the flags and the named classes of RE2', () => {
+  assert.ok(covers('(?i)ORDERS-[[:digit:]]+', 'orders-12'))
+  assert.ok(covers('(?i:a)(?P<rest>b)', 'Ab'))
+  assert.ok(!covers('(?i:a)b', 'AB'))
+  assert.ok(!covers('(?i)[^a]', 'A'))
+})
+
+test('mistakes are reported, and no expression can take long', () => {
+  for (const regex of [
+    '(a',
+    'a)',
+    '[a',
+    '*a',
+    'a**',
+    'a{2,1}',
+    '(?=a)',
+    '\\1',
+    '[b-a]',
+    'a\\',
+    '('.repeat(200),
+  ])
+    assert.throws(() => compileNameRegex(regex), RegexMistake, regex)
+  assert.ok(!covers('(a|aa)+$', `${'a'.repeat(248)}b`))
+  for (const regex of ['(((){1000}){1000}){1000}', '(.*a){200}b', `(${'(?i)'.repeat(900)}){1000}`])
+    assert.throws(() => covers(regex, 'a'.repeat(249)), TooManySteps, regex)
+})
