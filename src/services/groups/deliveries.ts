@@ -159,6 +159,7 @@ export class Deliveries {
         {
           key: groupKey({ topic: ref.topic, name: ref.name, id: reply?.group.id ?? ref.id }),
           mode: options.mode,
+          partitions: options.partitions,
           settle: reply === undefined ? fetch.settle : [],
           request,
           worker: options.worker,

@@ -105,7 +105,7 @@ export async function fetchCharged(
   ref: GroupRef,
   request: Omit<FetchRequest, 'reserve'>,
 ): Promise<Fetched> {
-  const { mode, limit, bytesMax, waitMs, idempotencyKey, settle, signal } = request
+  const { mode, partitions, limit, bytesMax, waitMs, idempotencyKey, settle, signal } = request
   const worker =
     request.worker ?? ref.holder?.caller.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
   const claim = account.claim('responses')
@@ -114,6 +114,7 @@ export async function fetchCharged(
     const fetched = await ports.groups.fetch(ref, {
       mode,
       worker,
+      partitions,
       limit,
       bytesMax,
       waitMs,

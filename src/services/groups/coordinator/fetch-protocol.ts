@@ -24,6 +24,7 @@ export interface LeaseRequest {
 export interface FetchCall extends LeaseRequest, Sender {
   readonly key: GroupKey
   readonly mode: GroupMode | undefined
+  readonly partitions?: readonly number[] | undefined
   readonly settle: readonly SettleCommand[]
   readonly waitMs: number
 }

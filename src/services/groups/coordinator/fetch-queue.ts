@@ -2,6 +2,7 @@ import type { Timer } from '../../../base/time/clock.ts'
 import { GROUP_LIMITS, termsOf } from '../port/settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
+import { lowerBound } from '../machine/runs.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
 import { ignoreExpected } from './errors.ts'
@@ -32,12 +33,14 @@ interface Place extends LeaseRequest {
 
 /**
  * Proposes the leases of one group, and keeps the fetches that wait for records in the order of their arrival. It
- * proposes only as many leases as there are records for, so a new record wakes one worker.
+ * proposes only as many leases as there are records for, so a new record wakes one worker. Fetches that want only some partitions
+ * have a queue for each such set. If two queues propose a lease for the same record, one lease finds nothing.
  */
 export class FetchQueue {
   readonly ranges: TopicRanges
   readonly #leadership: ShardLeadership
   readonly #group: ConsumerGroup
+  readonly #partitions: readonly number[] | undefined
   readonly #places = new Map<string, Place>()
   /** Lease commands that are not applied yet, by request. */
   readonly #leasing = new Map<string, Promise<Granted | undefined>>()
@@ -49,7 +52,8 @@ export class FetchQueue {
   #isTrimming = false
   #isWoken = false
 
-  constructor(leadership: ShardLeadership, group: ConsumerGroup) {
+  constructor(leadership: ShardLeadership, group: ConsumerGroup, partitions?: readonly number[]) {
+    this.#partitions = partitions
     this.ranges = leadership.host.ends.of(group.topicId)
     this.#leadership = leadership
     this.#group = group
@@ -60,9 +64,17 @@ export class FetchQueue {
     return this.#waiterCount
   }
 
+  get isIdle(): boolean {
+    return this.#waiterCount === 0 && this.#leasing.size === 0
+  }
+
+  has(request: string): boolean {
+    return this.#places.has(request) || this.#leasing.has(request)
+  }
+
   availability(): Availability {
     const { machine, time } = this.#leadership
-    return machine.availability(this.#group, this.#logs(), time.atMs())
+    return machine.availability(this.#group, this.#logs(), time.atMs(), this.#partitions)
   }
 
   /** Reads ahead until a record can be leased, within the bounds of one call. Undefined if the logs have no gaps. */
@@ -77,7 +89,12 @@ export class FetchQueue {
   }
 
   #logs(): readonly LogRange[] {
-    const known = this.ranges.known()
+    const only = this.#partitions
+    const all = this.ranges.known()
+    const known =
+      only === undefined
+        ? all
+        : all.filter(({ partition }) => only[lowerBound(only, partition)] === partition)
     return this.#lookahead?.leasable(this.#group, known) ?? known
   }
 
@@ -211,7 +228,15 @@ export class FetchQueue {
         void this.ranges.refreshIfStale()
       }
       const toClockMs = leadership.time.toClockMs()
-      const result = await leadership.submit({ kind: 'lease', group: group.id, request, worker, limit, logs })
+      const result = await leadership.submit({
+        kind: 'lease',
+        group: group.id,
+        request,
+        worker,
+        limit,
+        partitions: this.#partitions,
+        logs,
+      })
       if (!('why' in result)) {
         const endsMs = result.expiresAt + toClockMs
         const granted: Granted = { kind: 'granted', endsMs, terms: termsOf(group.config), ...result }

@@ -19,17 +19,20 @@ import { lookaheadOf } from './lookahead.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
+/** Kafka's share consumers need one for each broker. A new record can cost each set a lease command. */
+const PARTITION_SETS_MAX = 100
 
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
 export class Fetches {
   readonly #leadership: ShardLeadership
-  readonly #queues = new WeakMap<ConsumerGroup, FetchQueue>()
+  /** By the partitions that the fetches want, or '' for all. */
+  readonly #queues = new WeakMap<ConsumerGroup, Map<string, FetchQueue>>()
   /** By inbox. */
   readonly #mailboxes = new Map<string, Mailbox>()
 
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
-    leadership.events.on('changed', (group) => this.#queues.get(group)?.wake())
+    leadership.events.on('changed', (group) => this.#queues.get(group)?.forEach((queue) => queue.wake()))
     leadership.signal.addEventListener('abort', () => this.#mailboxes.forEach((mailbox) => mailbox.close()))
   }
 
@@ -39,7 +42,9 @@ export class Fetches {
   }
 
   waitingIn(group: ConsumerGroup): number {
-    return this.#queues.get(group)?.waiterCount ?? 0
+    let count = 0
+    for (const { waiterCount } of this.#queues.get(group)?.values() ?? []) count += waiterCount
+    return count
   }
 
   /** `leaseMs` counts from the arrival of the call. */
@@ -86,7 +91,9 @@ export class Fetches {
   async cancel({ inbox, ticket, topicId, name, request, release }: Cancellation): Promise<void> {
     this.#mailboxes.get(inbox)?.cancel(ticket)
     const group = this.#leadership.machine.find(topicId, name)
-    if (group !== undefined && release) await this.#queueOf(group).release(request)
+    if (group === undefined || !release) return
+    const queues = [...(this.#queues.get(group)?.values() ?? [])]
+    await (queues.find((queue) => queue.has(request)) ?? this.#queueOf(group)).release(request)
   }
 
   async #leaseOrWait(
@@ -94,7 +101,7 @@ export class Fetches {
     call: FetchCall,
     settling: Promise<unknown>,
   ): Promise<FetchReply['outcome']> {
-    const queue = this.#queueOf(group)
+    let queue = this.#queueOf(group, call.partitions)
     const isSettling = call.settle.length > 0
     const mayWait = call.waitMs > 0
     queue.recordTrims()
@@ -111,19 +118,22 @@ export class Fetches {
       const reading = queue.lookAhead()
       if (reading !== undefined) await reading
     }
+    // An idle queue may have been dropped during a wait.
+    queue = this.#queueOf(group, call.partitions)
     const hasRecords = isFirst() && (mayWait ? queue.hasSpare() : queue.availability().records > 0)
     if (hasRecords || group.deliveries.has(call.request)) granted = await queue.lease(call)
-    return granted ?? (mayWait ? { kind: 'waiting', mailbox: this.#enqueue(queue, call).id } : queue.empty())
+    return granted ?? (mayWait ? { kind: 'waiting', mailbox: this.#enqueue(group, call).id } : queue.empty())
   }
 
-  #enqueue(queue: FetchQueue, call: FetchCall): Mailbox {
+  #enqueue(group: ConsumerGroup, call: FetchCall): Mailbox {
+    const queue = this.#queueOf(group, call.partitions)
     const { inbox, ticket } = call
     this.#leadership.signal.throwIfAborted()
     const mailbox =
       this.#mailboxes.get(inbox) ?? new Mailbox(this.#leadership, () => this.#mailboxes.delete(inbox))
     this.#mailboxes.set(inbox, mailbox)
     if (mailbox.has(ticket)) return mailbox
-    if (queue.waiterCount >= WAITING_PER_GROUP_MAX)
+    if (this.waitingIn(group) >= WAITING_PER_GROUP_MAX)
       throw overloaded(`${WAITING_PER_GROUP_MAX} fetches are already waiting for group '${call.key.name}'.`)
     mailbox.expect(
       ticket,
@@ -142,9 +152,19 @@ export class Fetches {
     throw new SynodError('invalid-delivery', detail)
   }
 
-  #queueOf(group: ConsumerGroup): FetchQueue {
-    let queue = this.#queues.get(group)
-    if (queue === undefined) this.#queues.set(group, (queue = new FetchQueue(this.#leadership, group)))
+  #queueOf(group: ConsumerGroup, partitions?: readonly number[]): FetchQueue {
+    let queues = this.#queues.get(group)
+    if (queues === undefined) this.#queues.set(group, (queues = new Map()))
+    const key = partitions === undefined ? '' : JSON.stringify(partitions)
+    let queue = queues.get(key)
+    if (queue !== undefined) return queue
+    if (queues.size >= PARTITION_SETS_MAX)
+      for (const [each, { isIdle }] of queues) if (isIdle) queues.delete(each)
+    if (queues.size >= PARTITION_SETS_MAX && partitions !== undefined)
+      throw overloaded(
+        `Fetches of group '${group.name}' already wait for ${PARTITION_SETS_MAX} different sets of partitions.`,
+      )
+    queues.set(key, (queue = new FetchQueue(this.#leadership, group, partitions)))
     return queue
   }
 }

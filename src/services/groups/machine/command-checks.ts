@@ -49,7 +49,7 @@ const member = text(GROUP_LIMITS.memberBytes)
 const RECORD = { partition: natural, offset: natural }
 const POSITION = { partition: natural, nextOffset: natural }
 const CLAIM = { partition: natural, fence: natural }
-const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag }
+const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag, mayDismiss: flag }
 const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
 
 const selected = text(SELECTION_LIMITS.bytes)
@@ -102,6 +102,7 @@ export const COMMAND_SHAPES: {
     request,
     worker: optional(member),
     limit: integer(1, Infinity),
+    partitions: optional(list(natural)),
     logs: list(object({ ...LOG, end: natural, sparse: optional(sparse), keys: optional(keys) })),
   },
   settle: {

@@ -67,6 +67,8 @@ export interface LeaseCommand extends ToGroup<'lease'> {
   readonly request: string
   readonly worker?: string | undefined
   readonly limit: number
+  /** Retries come only from these partitions. Default: all. */
+  readonly partitions?: readonly number[] | undefined
   /** New records come only from these partitions. */
   readonly logs: readonly LogRange[]
 }

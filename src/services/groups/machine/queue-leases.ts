@@ -34,10 +34,15 @@ export class QueueLeases {
     this.#backlogs = backlogs
   }
 
-  availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
+  availability(
+    group: ConsumerGroup,
+    logs: readonly LogRange[],
+    at: number,
+    only?: readonly number[],
+  ): Availability {
     let due = 0
     let retryAt = Infinity
-    for (const partition of group.partitions) {
+    for (const partition of partitionsAmong(group, only)) {
       const first = firstDueAt(partition)
       retryAt = Math.min(retryAt, first)
       if (first <= at) due += partition.records!.ready.countDue(at, GROUP_LIMITS.recordsPerDelivery - due)
@@ -62,16 +67,19 @@ export class QueueLeases {
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
   }
 
-  lease(group: ConsumerGroup, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
+  lease(
+    group: ConsumerGroup,
+    { request, worker, limit, partitions, logs }: LeaseCommand,
+  ): Delivery | undefined {
     const state = this.#state
     const { now } = state
     const wanted = Math.min(limit, allowedCount(group, now))
     const draft: Draft = { id: state.serial + 1, runs: [], remaining: wanted, count: 0, isIsolated: false }
-    if (!group.isNewFirst) this.#addRetries(draft, group)
+    if (!group.isNewFirst) this.#addRetries(draft, group, partitions)
     const retryCount = draft.count
     for (const log of inTurn(group, logs)) this.#addNew(draft, group.partitions[log.partition]!, log)
     const hasNew = draft.count > retryCount
-    if (group.isNewFirst) this.#addRetries(draft, group)
+    if (group.isNewFirst) this.#addRetries(draft, group, partitions)
     const { runs, count, isIsolated } = draft
     if (count === 0) return undefined
     // Otherwise records that keep coming back could occupy all workers.
@@ -83,9 +91,9 @@ export class QueueLeases {
     return state.newDelivery(group, { id: ++state.serial, request, runs, isIsolated, worker })
   }
 
-  #addRetries(draft: Draft, group: ConsumerGroup): void {
+  #addRetries(draft: Draft, group: ConsumerGroup, only: readonly number[] | undefined): void {
     const state = this.#state
-    const candidates = group.partitions.filter((partition) => firstDueAt(partition) <= state.now)
+    const candidates = partitionsAmong(group, only).filter((partition) => firstDueAt(partition) <= state.now)
     while (candidates.length > 0 && draft.remaining > 0) {
       const partition = candidates.reduce((a, b) => (firstDueAt(b) < firstDueAt(a) ? b : a))
       if (firstDueAt(partition) > state.now) return
@@ -131,6 +139,10 @@ export class QueueLeases {
     state.save(partition)
     state.passTurn(partition)
   }
+}
+
+function partitionsAmong({ partitions }: ConsumerGroup, only: readonly number[] | undefined) {
+  return only?.flatMap((index) => partitions[index] ?? []) ?? partitions
 }
 
 /** How many more records `concurrencyMax` and `ratePerSecond` allow. */

@@ -166,8 +166,12 @@ export class QueueRecords {
       reason: storedReason(outcome),
       expiries: outcome.as === 'abandoned' ? record.expiries + 1 : 0,
     }
-    if (outcome.park === true || isExhausted(group.config, record.attempts))
+    if (outcome.park === true || isExhausted(group.config, record.attempts)) {
+      const { deadLetterTopic, openMax } = group.config
+      if (outcome.mayDismiss === true && deadLetterTopic === null && group.parked >= openMax / 2)
+        return state.setRecord(partition, offset, undefined)
       return set({ ...past, state: 'parked', time: state.wallMs })
+    }
     const id = { partition: partition.index, offset }
     const delayMs =
       outcome.as === 'abandoned'

@@ -117,9 +117,14 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
-  availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
+  availability(
+    group: ConsumerGroup,
+    logs: readonly LogRange[],
+    at: number,
+    only?: readonly number[],
+  ): Availability {
     if (group.paused) return unavailable('paused')
-    return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now))
+    return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now), only)
   }
 
   /** How many records a `refill` would open. */
@@ -279,7 +284,9 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     const limit = Math.min(command.limit, GROUP_LIMITS.recordsPerDelivery)
     const delivery = group.paused ? undefined : leases[group.mode].lease(group, { ...command, limit })
     if (delivery === undefined)
-      return { why: this.availability(group, command.logs, state.now).why ?? 'no-records' }
+      return {
+        why: this.availability(group, command.logs, state.now, command.partitions).why ?? 'no-records',
+      }
     state.addDelivery(delivery)
     return this.#describe(delivery, false)
   }

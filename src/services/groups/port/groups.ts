@@ -122,6 +122,8 @@ export interface FetchRequest {
   readonly mode: GroupMode | undefined
   /** Shown to operators as the holder of the records. */
   readonly worker?: string | undefined
+  /** Only records of these partitions, which are ascending. It needs `GROUP_RULES_LEVEL`. */
+  readonly partitions?: readonly number[] | undefined
   readonly limit: number
   /** Of keys and values. The first record is returned whatever its size. */
   readonly bytesMax: number
@@ -170,6 +172,8 @@ export interface Failure {
   readonly reason?: string | undefined
   /** Another attempt cannot help, so the record is parked at once. */
   readonly park?: boolean | undefined
+  /** In a queue without a dead-letter topic: the record is dismissed instead of parked, once parked ones fill half of `openMax`. */
+  readonly mayDismiss?: boolean | undefined
 }
 
 export interface Settlement {

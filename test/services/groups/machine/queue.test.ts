@@ -353,3 +353,10 @@ for (const [direction, target, parked, leased] of [
     assert.equal(text(parkedRecords(group.state, 9)), parked)
     assert.equal(text(group.lease()), leased)
   })
+
+test('a failure that may dismiss parks its record only while that leaves half of openMax', () => {
+  const group = new TestGroup('queue', [4], { openMax: 4 })
+  for (const mayDismiss of [true, true, true, false])
+    group.settle(group.lease(1), { rest: { as: 'failed', park: true, mayDismiss } })
+  assert.equal(text(group.parked), '0@0 0@1 0@3')
+})
