@@ -16,6 +16,8 @@ import { Network } from './network/network.ts'
 interface Broker {
   readonly id: number
   readonly url: string
+  /** Only in use if the cluster has the Kafka port. */
+  readonly kafkaAddress: string
   readonly args: readonly string[]
   readonly logFile: string
   /** Undefined if the cluster runs without the disk shim. */
@@ -44,6 +46,7 @@ export interface ChaosClusterOptions {
   readonly isSecure?: boolean
   /** The brokers bypass the proxies, which saves CPU time. Network faults then have no effect. */
   readonly isDirect?: boolean
+  readonly hasKafkaPort?: boolean
   /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
 }
@@ -67,7 +70,7 @@ export class ChaosCluster {
   #isOver = false
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const ports = await freePorts(3 * options.brokers, '127.0.0.1', new Set())
+    const ports = await freePorts(4 * options.brokers, '127.0.0.1', new Set())
     const certificates = options.isSecure === true ? await TestCertificates.create(options.folder) : undefined
     const cluster = new ChaosCluster(options, ports, certificates)
     try {
@@ -82,12 +85,19 @@ export class ChaosCluster {
   }
 
   private constructor(
-    { folder, brokers: count, diskShim, isDirect = false, flags = {} }: ChaosClusterOptions,
+    {
+      folder,
+      brokers: count,
+      diskShim,
+      isDirect = false,
+      hasKafkaPort = false,
+      flags = {},
+    }: ChaosClusterOptions,
     ports: readonly number[],
     certificates: TestCertificates | undefined,
   ) {
     const ids = Array.from({ length: count }, (_, index) => index + 1)
-    const port = (id: number, which: 0 | 1 | 2): number => ports[(id - 1) * 3 + which]!
+    const port = (id: number, which: 0 | 1 | 2 | 3): number => ports[(id - 1) * 4 + which]!
     const tls = certificates && {
       cert: readFileSync(certificates.certFile, 'utf8'),
       key: readFileSync(certificates.keyFile, 'utf8'),
@@ -103,11 +113,13 @@ export class ChaosCluster {
         '--public-port': String(port(id, 0)),
         '--internal-port': String(port(id, 1)),
         '--seeds': seeds,
+        ...(hasKafkaPort && { '--kafka-port': String(port(id, 3)) }),
         ...flags,
       }
       return {
         id,
         url: `${tls ? 'https' : 'http'}://127.0.0.1:${port(id, 0)}`,
+        kafkaAddress: `127.0.0.1:${port(id, 3)}`,
         args: [
           ...brokerProcess([], {}).execArgv,
           MAIN,
@@ -137,6 +149,10 @@ export class ChaosCluster {
 
   get urls(): readonly string[] {
     return this.#brokers.map(({ url }) => url)
+  }
+
+  get kafkaAddresses(): readonly string[] {
+    return this.#brokers.map(({ kafkaAddress }) => kafkaAddress)
   }
 
   urlOf(id: number): string {
