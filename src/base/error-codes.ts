@@ -433,6 +433,12 @@ export const ERRORS = {
       'takes part in 5,000 open transactions.',
     hint: 'Retry later. Put more records into each transaction, and reuse transactional ids.',
   }),
+  'delivery-lost': permanent({
+    title: 'The worker no longer holds the records',
+    cause:
+      'A transaction tried to acknowledge records whose lease has ended, or that are already finished. It has stored nothing.',
+    hint: 'Drop the outputs, and go on with the next delivery. The group delivers unfinished records again.',
+  }),
   'invalid-delivery': permanent({
     title: 'The delivery is not valid',
     cause:

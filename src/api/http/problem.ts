@@ -39,6 +39,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'upgrade-unfinished': 409,
   'group-config-differs': 409,
   'member-fenced': 409,
+  'delivery-lost': 409,
   'too-many-groups': 409,
   'too-many-members': 409,
   'too-many-partitions': 409,

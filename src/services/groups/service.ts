@@ -19,6 +19,7 @@ import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
 import { ShardRouter, unconfirmed } from './shard-router.ts'
+import { transactionAcks } from './transaction-acks.ts'
 
 interface Given {
   readonly config: {
@@ -59,6 +60,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
     const groups = Object.assign(new Administration(shards, host, createShards), {
+      ...transactionAcks(shards),
       list: groupLister(shards),
       fetch: deliveries.fetch.bind(deliveries),
       settle: deliveries.settle.bind(deliveries),

@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { GroupStart, InternalTopic } from '../../../replication/hosting/group-kind.ts'
 import { CommandShard, type ShardOptions } from '../../../replication/shards/command-shard.ts'
+import type { Marker, Participant, TransactionRef } from '../../log/port/transaction.ts'
 import { encodeCommands } from '../machine/entry-codec.ts'
 import { ShardMachine, type AppliedEntry } from '../machine/shard-machine.ts'
 
@@ -30,12 +31,23 @@ export class ShardTopic implements InternalTopic {
 }
 
 /** This broker's replica of a shard. */
-export class Shard extends CommandShard<ShardMachine, AppliedEntry> {
+export class Shard extends CommandShard<ShardMachine, AppliedEntry> implements Participant {
   readonly #onRole: (shard: Shard) => void
 
   constructor(start: GroupStart, options: ShardOptions, onRole: (shard: Shard) => void) {
     super(start, new ShardMachine(), options)
     this.#onRole = onRole
+  }
+
+  async applyMarker({ producerId, serial, isCommit }: Marker, timeoutMs: number): Promise<void> {
+    await this.propose(
+      encodeCommands([{ kind: 'marker', transaction: { producerId, serial }, isCommit }]),
+      timeoutMs,
+    )
+  }
+
+  openTransactions(): Iterable<TransactionRef> {
+    return this.machine.openTransactions()
   }
 
   recoveryCommand(): Uint8Array {

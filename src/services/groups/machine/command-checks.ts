@@ -52,6 +52,7 @@ const CLAIM = { partition: natural, fence: natural }
 const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag, mayDismiss: flag }
 const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
 
+const transaction = object({ producerId: natural, serial: natural })
 const selected = text(SELECTION_LIMITS.bytes)
 const texts = optional(list(selected))
 const records = list(object(RECORD))
@@ -119,6 +120,13 @@ export const COMMAND_SHAPES: {
     gaps: optional(list(run)),
     isShared: flag,
   },
+  stage: {
+    transaction,
+    holder: natural,
+    runs: optional(runs(GROUP_LIMITS.recordsPerDelivery)),
+    done: optional(runs(GROUP_LIMITS.recordsPerDelivery)),
+  },
+  marker: { transaction, isCommit: oneOf(true, false) },
   skip: { gaps: list(run) },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },

@@ -1,6 +1,8 @@
 // The commands of a shard and their results. All are plain JSON. Names that end in `At` are shard time, in milliseconds.
 import type { AlteredGroup, Failure, Fetched, GroupChange, MemberCommit, Settlement } from '../port/groups.ts'
 import type { Selection } from '../../log/port/selection.ts'
+import type { WriteRefusal } from '../../log/port/participation.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../port/status.ts'
 
@@ -143,6 +145,23 @@ export interface CommitCommand extends ToGroup<'commit'>, WorkerReport, MemberCo
   readonly member: string
 }
 
+/** Acknowledges records if the transaction commits. A transaction names each holder once, so a second command is a repetition. */
+export interface StageCommand extends ToGroup<'stage'> {
+  readonly transaction: TransactionRef
+  /** The id of a delivery, or the fence of a member. */
+  readonly holder: number
+  /** Of the delivery's token. Undefined for a member. */
+  readonly runs?: readonly RecordRun[] | undefined
+  /** Default: the rest of the delivery. For a member, the caller checks that they are not beyond the end of the log. */
+  readonly done?: readonly RecordRun[] | undefined
+}
+
+export interface MarkerCommand {
+  readonly kind: 'marker'
+  readonly transaction: TransactionRef
+  readonly isCommit: boolean
+}
+
 /** Written by an unsafe recovery. `ends` names only the partitions that it recovers. */
 export interface RecoverCommand {
   readonly kind: 'recover'
@@ -169,6 +188,7 @@ export type GroupCommand =
   | CommitCommand
   | RefillCommand
   | SkipCommand
+  | StageCommand
   | JoinCommand
   | (ToGroup<'grow'> & { readonly partitions: number })
   | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
@@ -176,6 +196,7 @@ export type GroupCommand =
 export type ShardCommand =
   | GroupCommand
   | CreateCommand
+  | MarkerCommand
   | RecoverCommand
   | { readonly kind: 'deleteTopic'; readonly topicId: string }
   | TickCommand
@@ -208,6 +229,8 @@ export interface Results {
   trim: Empty
   refill: Empty
   skip: Empty
+  stage: Empty
+  marker: Empty
   tick: Empty
   recover: Empty
   lease: Lease | { readonly why: WhyEmpty }
@@ -230,6 +253,9 @@ export interface ShardRefusal {
   readonly error:
     | 'group-not-found'
     | 'group-config-differs'
+    | 'delivery-lost'
+    | 'transaction-busy'
+    | WriteRefusal
     | 'etag-mismatch'
     | 'invalid-config'
     | 'invalid-field'

@@ -23,8 +23,13 @@ export class OrderedPartitions {
     this.#state = state
   }
 
-  isFree({ owner, releaseBy, fence }: GroupPartition): boolean {
-    return owner === undefined && releaseBy === undefined && !this.#state.deliveries.has(fence)
+  isFree({ owner, releaseBy, fence, stagedCount }: GroupPartition): boolean {
+    return (
+      stagedCount === 0 &&
+      owner === undefined &&
+      releaseBy === undefined &&
+      !this.#state.deliveries.has(fence)
+    )
   }
 
   /** From now on, commands with the previous fence have no effect. */
@@ -57,6 +62,13 @@ export class OrderedPartitions {
     this.skipTrimmed(partition)
   }
 
+  /** A transaction that would move the position has ended. */
+  unstage(partition: GroupPartition): void {
+    partition.stagedCount--
+    this.#state.changed.add(partition.group)
+    if (this.isFree(partition)) this.free(partition)
+  }
+
   /** Takes the partition from a holder that may still be working. It gets no new holder until that one has stopped. */
   block(partition: GroupPartition, holder: string | number, until: number): void {
     this.#removeHolder(partition)
@@ -81,7 +93,9 @@ export class OrderedPartitions {
     countOutcome(group, outcome)
     if (next < partition.start) return this.skipTo(partition, partition.start)
     if (outcome.as === 'released') return this.#holdBack(partition, outcome.delayMs ?? 0)
-    if ((outcome.park === true || isExhausted(group.config, attempts)) && state.room(group) > 0) {
+    // An open transaction may still finish the record.
+    const mayPark = state.room(group) > 0 && partition.stagedCount === 0
+    if ((outcome.park === true || isExhausted(group.config, attempts)) && mayPark) {
       state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
       return this.#moveTo(partition, next + 1)
     }

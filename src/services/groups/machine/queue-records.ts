@@ -1,9 +1,16 @@
 import type { RecordId } from '../port/status.ts'
-import type { RecordRun, Results, SettleCommand } from './commands.ts'
+import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
 import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
-import { recordsInRuns, toRuns, verdictsOf, type RecordOutcome, type RecordVerdict } from './runs.ts'
+import {
+  isInRuns,
+  recordsInRuns,
+  toRuns,
+  verdictsOf,
+  type RecordOutcome,
+  type RecordVerdict,
+} from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
@@ -42,7 +49,7 @@ export class QueueRecords {
       const wasNamedBefore =
         delivery === undefined
           ? record?.delivery === command.delivery && record.isReturned
-          : !isLeasedTo(record, delivery.id) && !includes(delivery.taken ?? [], id)
+          : !isLeasedTo(record, delivery.id) && !isInRuns(delivery.taken ?? [], id)
       if (!isNamed && wasNamedBefore) {
         const isAsked = outcome !== undefined || command.extend === true
         if (isAsked && delivery !== undefined && wasNotRevived(delivery, id, record)) lost.push(id)
@@ -306,13 +313,7 @@ function find(group: ConsumerGroup, { partition, offset }: RecordId): OpenRecord
 /** A revived delivery has only the records that it got back, but its worker's token still lists the others. */
 function wasNotRevived(delivery: Delivery, id: RecordId, record: OpenRecord | undefined): boolean {
   if (record === undefined || (record.delivery === delivery.id && record.isReturned)) return false
-  return !includes(delivery.runs, id)
-}
-
-function includes(runs: readonly RecordRun[], { partition, offset }: RecordId): boolean {
-  return runs.some(
-    ([index, first, count]) => index === partition && offset >= first && offset < first + count,
-  )
+  return !isInRuns(delivery.runs, id)
 }
 
 function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {

@@ -33,6 +33,12 @@ export function recordsInRuns(runs: readonly RecordRun[]): RecordId[] {
   return records
 }
 
+export function isInRuns(runs: readonly RecordRun[], { partition, offset }: RecordId): boolean {
+  return runs.some(
+    ([index, first, count]) => index === partition && offset >= first && offset < first + count,
+  )
+}
+
 /** The index of the first element that is not below the value. */
 export function lowerBound(sorted: readonly number[], value: number): number {
   let low = 0

@@ -4,6 +4,7 @@ import {
   type Row,
   type StateMachine,
 } from '../../../replication/replica/state-machine.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { GroupStatus } from '../port/status.ts'
 import { checkCommand } from './command-checks.ts'
@@ -32,6 +33,7 @@ import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
+import { isStagingRow, Staging } from './staging.ts'
 import { decodeStateCopy } from './state-copy.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
@@ -47,7 +49,7 @@ export interface AppliedEntry {
 }
 
 const NO_COMMANDS: AppliedEntry = { commands: [], results: [], changed: new Set(), reassigned: new Set() }
-const COMMANDS_OF_CONSUMERS = new Set<ShardCommand['kind']>(['lease', 'settle', 'join', 'commit'])
+const COMMANDS_OF_CONSUMERS = new Set<ShardCommand['kind']>(['lease', 'settle', 'join', 'commit', 'stage'])
 /** A finer `usedAtMs` would rewrite the group's row with every entry. */
 const USED_AT_STEP_MS = 1_000
 
@@ -57,11 +59,16 @@ function assemble(stored: readonly Row[]) {
   const queue = new QueueRecords(state, backlogs)
   const partitions = new OrderedPartitions(state)
   const ordered = new OrderedDeliveries(state, partitions)
+  const rows = new ShardRows(
+    state,
+    stored.filter((row) => !isStagingRow(row)),
+  )
   return {
     state,
     partitions,
     backlogs,
-    rows: new ShardRows(state, stored),
+    rows,
+    staging: new Staging(state, partitions, { queue, ordered }, stored),
     admin: new ConsumerGroupAdmin(state, { queue, ordered: partitions }),
     actions: new RecordActions(state, queue, partitions),
     membership: new GroupMembership(state, partitions),
@@ -116,6 +123,10 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return [...this.#parts.state.topics.keys()]
   }
 
+  openTransactions(): Iterable<TransactionRef> {
+    return this.#parts.staging.open()
+  }
+
   /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
   availability(
     group: ConsumerGroup,
@@ -164,11 +175,17 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   takeRows(): readonly Row[] {
-    return this.#parts.rows.takeChanged()
+    return this.#parts.rows.takeChanged().concat(this.#parts.staging.takeRows())
   }
 
   allRows(): Iterable<Row> {
-    return this.#parts.rows.all()
+    const [rows, staged] = [this.#parts.rows.all(), this.#parts.staging.allRows()]
+    return {
+      *[Symbol.iterator]() {
+        yield* rows
+        yield* staged()
+      },
+    }
   }
 
   /** Replaces every `ConsumerGroup` object. */
@@ -192,6 +209,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     if (command.kind === 'create') return admin.create(command)
     if (command.kind === 'deleteTopic') {
       admin.deleteTopic(command.topicId)
+      return {}
+    }
+    if (command.kind === 'marker') {
+      this.#parts.staging.mark(command)
+      membership.rebalancePending()
       return {}
     }
     if (command.kind === 'recover') {
@@ -230,6 +252,8 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
         return this.#lease(group, command)
       case 'settle':
         return this.#settle(group, command)
+      case 'stage':
+        return this.#parts.staging.stage(group, command)
       case 'join':
         return membership.join(group, command)
       case 'leave':
@@ -267,7 +291,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       if (delivery === undefined || delivery.wasRepeated)
         return { settled: 0, lost: [], expiresAt: undefined }
     }
-    const result = deliveries[group.mode].settle(group, command)
+    const result = deliveries[group.mode].settle(group, this.#parts.staging.withoutStaged(command))
     if (command.gaps !== undefined) this.#parts.admin.skip(group, command.gaps)
     return result
   }

@@ -1,6 +1,6 @@
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
 import { GROUP_LIMITS, GROUP_RULES_LEVEL } from '../port/settings.ts'
-import type { WorkerReport } from './commands.ts'
+import type { RecordRun, WorkerReport } from './commands.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
 import { leaseEndAt } from './policy.ts'
 import {
@@ -45,6 +45,8 @@ export class ShardState {
   /** By topic id and name. */
   readonly topics = new Map<string, Map<string, ConsumerGroup>>()
   readonly deliveries = new Map<number, Delivery>()
+  /** What each open transaction acknowledges, by delivery or fence. Such a delivery does not expire. */
+  readonly staged = new Map<number, readonly (readonly RecordRun[])[]>()
   readonly deadlines = new DeadlineHeap(compareTimed)
   readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
 
@@ -58,7 +60,8 @@ export class ShardState {
   /** Must follow every change of a stored field. */
   save(entity: Entity): void {
     this.#markDirty(entity, true)
-    if (entity.kind === 'delivery') this.deadlines.set(entity, entity.expiresAt)
+    if (entity.kind === 'delivery' && !this.staged.has(entity.id))
+      this.deadlines.set(entity, entity.expiresAt)
     if (entity.kind !== 'partition') return
     const dueAt = Math.min(entity.releaseBy ?? Infinity, entity.retryAt ?? Infinity)
     if (dueAt === Infinity) this.deadlines.delete(entity)

@@ -87,6 +87,8 @@ export interface GroupPartition {
   retryAt: number | undefined
   /** The owner has fallen silent, but it may still return. */
   silence: Silence | undefined
+  /** How many open transactions will move the position. It is derived from their rows. */
+  stagedCount: number
 }
 
 /** The records of one key between `from` and the partition's `next`, none of which is open yet. See key-backlogs.ts. */
@@ -203,6 +205,7 @@ export function newPartition(group: ConsumerGroup, index: number): GroupPartitio
     reason: undefined,
     retryAt: undefined,
     silence: undefined,
+    stagedCount: 0,
   }
 }
 

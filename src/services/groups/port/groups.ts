@@ -16,6 +16,8 @@ import type {
 } from './status.ts'
 import type { CommittedBatch, StoredRecord } from '../../log/port/record.ts'
 import type { Selection } from '../../log/port/selection.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
+import type { GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 
@@ -73,6 +75,14 @@ export interface ConsumerGroups {
   fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
   /** Error: 'invalid-delivery'. */
   settle(group: GroupRef, settlement: Settlement): Promise<Settled>
+  /** The shard of the group, which a transaction must enlist before `stage`. */
+  participantOf(group: GroupRef): Promise<GroupId>
+  /**
+   * Acknowledges records if the transaction commits. No other worker gets them meanwhile. A transaction names each delivery
+   * or fence once. Errors: 'delivery-lost', 'invalid-delivery', 'invalid-field', 'offset-out-of-range', 'transaction-busy',
+   * 'transaction-ended', 'too-many-transactions'.
+   */
+  stage(group: GroupRef, transaction: TransactionRef, ack: TransactionAck): Promise<void>
   /**
    * Joins an ordered group. This broker then renews the member's lease. `isResumed`: the process that had this name is back,
    * so it did not crash. Errors: 'too-many-members', 'group-config-differs'.
@@ -189,6 +199,11 @@ export interface Settlement {
   /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
   readonly extend?: boolean | undefined
 }
+
+/** Without `done`, it covers the rest of the delivery. A member's position moves behind the last of its records. */
+export type TransactionAck =
+  | { readonly delivery: string; readonly done: readonly RecordId[] | undefined }
+  | { readonly fence: number; readonly done: readonly RecordId[] }
 
 export interface Settled {
   readonly settled: number

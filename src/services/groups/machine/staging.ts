@@ -1,0 +1,212 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { mapped, remainingBytes } from '../../../base/codec/layout.ts'
+import type { Row } from '../../../replication/replica/state-machine.ts'
+import { Participation, participationError } from '../../log/port/participation.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
+import { GROUP_RULES_LEVEL } from '../port/settings.ts'
+import type { RecordId } from '../port/status.ts'
+import type {
+  MarkerCommand,
+  RecordRun,
+  ResultOf,
+  SettleCommand,
+  ShardRefusal,
+  StageCommand,
+} from './commands.ts'
+import type { OrderedDeliveries } from './ordered-deliveries.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import type { QueueRecords } from './queue-records.ts'
+import { isInRuns, recordsInRuns, toRuns } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { ConsumerGroup, Delivery, GroupPartition } from './state.ts'
+
+/** The first bytes of the rows' keys. Those of rows.ts are letters. */
+const TAGS = { open: 1, ended: 2 }
+
+/** Records that a transaction acknowledges if it commits. */
+interface StagedAck {
+  readonly group: number
+  /** The id of a delivery, or the fence of a member. */
+  readonly holder: number
+  readonly runs: readonly RecordRun[]
+  /** In ordered mode, the position after them. */
+  readonly nextOffset: number | undefined
+}
+
+type Staged = readonly StagedAck[]
+
+const STAGED = mapped<Staged, Uint8Array>(
+  remainingBytes,
+  (staged) => Buffer.from(JSON.stringify(staged)),
+  (bytes) => JSON.parse(asBuffer(bytes).toString()) as Staged,
+)
+
+interface Modes {
+  readonly queue: QueueRecords
+  readonly ordered: OrderedDeliveries
+}
+
+export function isStagingRow({ key }: Row): boolean {
+  return key[0] === TAGS.open || key[0] === TAGS.ended
+}
+
+/** Holds what transactions write to a shard, until their markers arrive. See "Transactions" in DESIGN.md. */
+export class Staging {
+  readonly #state: ShardState
+  readonly #partitions: OrderedPartitions
+  readonly #modes: Modes
+  readonly #transactions = new Participation<Staged>({
+    tags: TAGS,
+    held: STAGED,
+    finish: ({ held }, isCommit) => held.forEach((ack) => this.#finish(ack, isCommit)),
+  })
+
+  /** The state has been loaded from the other rows. */
+  constructor(state: ShardState, partitions: OrderedPartitions, modes: Modes, rows: readonly Row[]) {
+    this.#state = state
+    this.#partitions = partitions
+    this.#modes = modes
+    this.#transactions.restore(rows)
+    for (const { held } of this.#transactions.open()) for (const ack of held) this.#hold(ack)
+  }
+
+  open(): Iterable<TransactionRef> {
+    return this.#transactions.open()
+  }
+
+  stage(group: ConsumerGroup, command: StageCommand): ResultOf<'stage'> {
+    const { transaction, holder } = command
+    const refusal = this.#transactions.refusal(transaction)
+    if (refusal !== undefined) return { error: refusal, detail: participationError(refusal).message }
+    const open = this.#transactions.openOf(transaction.producerId)
+    const isRepeat = open?.serial === transaction.serial && open.held.some((ack) => ack.holder === holder)
+    if (isRepeat) return {}
+    const ack = command.runs === undefined ? this.#ofMember(group, command) : this.#ofDelivery(group, command)
+    if ('error' in ack) return ack
+    if (this.#isTaken(group, ack)) return busy(group)
+    this.#transactions.write(transaction, (held = []) => [...held, ack])
+    this.#hold(ack)
+    return {}
+  }
+
+  mark({ transaction, isCommit }: MarkerCommand): void {
+    // Nothing is staged below this level, and a copy of the state could not carry the row.
+    if (this.#state.level >= GROUP_RULES_LEVEL) this.#transactions.mark({ ...transaction, isCommit })
+  }
+
+  /** Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on. */
+  withoutStaged(command: SettleCommand): SettleCommand {
+    const staged = this.#state.staged.get(command.delivery)
+    if (staged === undefined) return command
+    return { ...command, runs: toRuns(recordsInRuns(command.runs).filter(isNotIn(staged))) }
+  }
+
+  takeRows(): Row[] {
+    return this.#transactions.takeRows()
+  }
+
+  /** As of now. Equal states give the same rows in the same order. */
+  allRows(): () => Row[] {
+    const tables = this.#transactions.allRows()
+    return () => tables.flatMap((rows) => [...rows]).sort((a, b) => Buffer.compare(a.key, b.key))
+  }
+
+  #ofMember(group: ConsumerGroup, { holder, done = [] }: StageCommand): StagedAck | ShardRefusal {
+    const partition = group.partitions[done[0]?.[0] ?? -1]
+    // The fence alone is not enough: an earlier transaction may have finished these records under it.
+    const isHeld =
+      partition?.owner !== undefined &&
+      partition.fence === holder &&
+      done.every(([index, first]) => index === partition.index && first >= partition.next)
+    if (!isHeld) return lost(group)
+    const nextOffset = Math.max(...done.map(([, first, count]) => first + count))
+    return { group: group.id, holder, runs: done, nextOffset }
+  }
+
+  /** Unlike a plain ack, this one fails for a record that is finished. Another worker may have stored its outputs. */
+  #ofDelivery(group: ConsumerGroup, { holder, runs = [], done }: StageCommand): StagedAck | ShardRefusal {
+    const delivery = this.#state.deliveryOf(group, holder)
+    if (delivery === undefined) return lost(group)
+    const held = this.#modes[group.mode].held(delivery)
+    const isNotHeld = isNotIn([toRuns(held)])
+    const wanted = recordsInRuns(done ?? runs).filter(
+      (id) => done !== undefined || !isNotHeld(id) || wasTakenFrom(delivery, id),
+    )
+    if (wanted.length === 0 || wanted.some(isNotHeld)) return lost(group)
+    const remaining = held.filter(isNotIn([toRuns(wanted)]))
+    const ack = { group: group.id, holder, runs: toRuns(held.filter(isNotIn([toRuns(remaining)]))) }
+    if (group.mode === 'queue') return { ...ack, nextOffset: undefined }
+    const nextOffset = remaining[0]?.offset ?? group.partitions[held[0]!.partition]!.leaseEnd
+    if (wanted.every(({ offset }) => offset < nextOffset)) return { ...ack, nextOffset }
+    return {
+      error: 'invalid-field',
+      detail: `Group '${group.name}' is ordered, and the record ${held[0]!.partition}@${nextOffset} is not done.`,
+      hint: 'Add the earlier records of the delivery to `done`, or settle them first.',
+    }
+  }
+
+  #isTaken(group: ConsumerGroup, ack: StagedAck): boolean {
+    if (group.mode === 'ordered') return partitionOf(group, ack).stagedCount > 0
+    return !recordsInRuns(ack.runs).every(isNotIn(this.#state.staged.get(ack.holder) ?? []))
+  }
+
+  #hold(ack: StagedAck): void {
+    const state = this.#state
+    const group = state.groups.get(ack.group)
+    state.staged.set(ack.holder, [...(state.staged.get(ack.holder) ?? []), ack.runs])
+    if (group?.mode === 'ordered') partitionOf(group, ack).stagedCount++
+    const delivery = state.deliveries.get(ack.holder)
+    if (delivery !== undefined) state.deadlines.delete(delivery)
+  }
+
+  #finish(ack: StagedAck, isCommit: boolean): void {
+    const state = this.#state
+    const { holder, runs } = ack
+    const others = state.staged.get(holder)!.filter((each) => each !== runs)
+    if (others.length > 0) state.staged.set(holder, others)
+    else state.staged.delete(holder)
+    const group = state.groups.get(ack.group)
+    if (group === undefined) return
+    if (group.mode === 'ordered') this.#finishOrdered(partitionOf(group, ack), ack, isCommit)
+    else if (isCommit)
+      this.#modes.queue.settle(group, { kind: 'settle', group: group.id, delivery: holder, runs, ack: runs })
+    // The lease can expire again, perhaps at once.
+    const delivery = state.deliveries.get(holder)
+    if (delivery !== undefined) state.save(delivery)
+  }
+
+  /** The partition may have lost its holder since. Only a seek comes after the transaction, and wins. */
+  #finishOrdered(partition: GroupPartition, { holder, nextOffset }: StagedAck, isCommit: boolean): void {
+    const partitions = this.#partitions
+    if (isCommit && holder >= partition.seekFence) partitions.commit(partition, nextOffset!)
+    if (this.#state.deliveries.has(holder) && partition.next >= partition.leaseEnd) partitions.free(partition)
+    partitions.unstage(partition)
+  }
+}
+
+function partitionOf({ partitions }: ConsumerGroup, { runs }: StagedAck): GroupPartition {
+  return partitions[runs[0]![0]]!
+}
+
+/** A delivery can be split into a thousand runs, so this searches none. */
+function isNotIn(lists: readonly (readonly RecordRun[])[]): (id: RecordId) => boolean {
+  const ids = new Set(lists.flatMap(recordsInRuns).map(({ partition, offset }) => `${partition}@${offset}`))
+  return ({ partition, offset }) => !ids.has(`${partition}@${offset}`)
+}
+
+/** For a record of its token that the delivery does not hold. Otherwise its own worker has settled the record. */
+function wasTakenFrom({ runs, taken = [] }: Delivery, id: RecordId): boolean {
+  return !isInRuns(runs, id) || isInRuns(taken, id)
+}
+
+function lost({ name }: ConsumerGroup): ShardRefusal {
+  return { error: 'delivery-lost', detail: `The worker no longer holds these records of group '${name}'.` }
+}
+
+function busy({ name }: ConsumerGroup): ShardRefusal {
+  return {
+    error: 'transaction-busy',
+    detail: `Another transaction is acknowledging records of group '${name}' that this one depends on.`,
+    hint: 'Retry shortly. If the other transaction commits, the retry can fail with delivery-lost.',
+  }
+}

@@ -1,0 +1,183 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Lease, RecordRun } from '../../../../src/services/groups/machine/commands.ts'
+import { recordsInRuns } from '../../../../src/services/groups/machine/runs.ts'
+import { GROUP_MODES } from '../../../../src/services/groups/port/settings.ts'
+import type { TransactionRef } from '../../../../src/services/log/port/transaction.ts'
+import { pluck, upTo } from '../../../support/lists.ts'
+import { Random } from '../../../support/random.ts'
+import { ALL_DONE, ALL_FAILED, errorOf, LEASE_MS, TestGroup, TestShard, text } from './test-shard.ts'
+
+const [A, B] = [
+  { producerId: 1, serial: 1 },
+  { producerId: 2, serial: 2 },
+]
+
+/** Returns the error, if there is one. */
+function stage(
+  group: TestGroup,
+  transaction: TransactionRef,
+  from: Lease | number,
+  done?: readonly RecordRun[],
+) {
+  const holder = typeof from === 'number' ? { holder: from } : { holder: from.delivery, runs: from.runs }
+  return errorOf(group.send({ kind: 'stage', transaction, ...holder, done }))
+}
+
+function mark({ shard }: TestGroup, transaction: TransactionRef, isCommit: boolean): void {
+  shard.send({ kind: 'marker', transaction, isCommit })
+}
+
+const openSerials = ({ shard }: TestGroup) => pluck([...shard.machine.openTransactions()], 'serial')
+
+for (const mode of GROUP_MODES) {
+  test(`${mode}: staged records reach no other worker, and the marker decides about them`, () => {
+    for (const isCommit of [true, false]) {
+      const group = new TestGroup(mode, [2])
+      const lease = group.lease()
+      assert.deepEqual([stage(group, A, lease), stage(group, A, lease)], [undefined, undefined])
+      assert.equal(stage(group, B, lease, [[0, 0, 1]]), 'transaction-busy')
+      group.settle(lease, { ...ALL_FAILED, extend: true })
+      group.shard.advance(3 * LEASE_MS)
+      assert.deepEqual([group.tryLease(), openSerials(group)], [{ why: 'no-records' }, [1]])
+      mark(group, A, isCommit)
+      group.logs[0]!.end = 3
+      assert.deepEqual([text(group.lease()), openSerials(group)], [isCommit ? '0@2' : '0@0 0@1 0@2', []])
+    }
+  })
+
+  test(`${mode}: a transaction cannot acknowledge records that are finished or expired`, () => {
+    const group = new TestGroup(mode, [4])
+    const lease = group.lease()
+    group.settle(lease, { ack: [[0, 0, 1]] })
+    assert.equal(stage(group, A, lease, [[0, 0, 2]]), 'delivery-lost')
+    assert.equal(stage(group, A, lease, [[0, 1, 1]]), undefined)
+    mark(group, A, true)
+    assert.equal(stage(group, B, lease, [[0, 1, 1]]), 'delivery-lost')
+    assert.equal(stage(group, B, lease), undefined)
+    mark(group, B, false)
+    group.shard.advance(LEASE_MS)
+    assert.equal(stage(group, { ...B, serial: 3 }, lease), 'delivery-lost')
+    assert.equal(text(group.lease()), '0@2 0@3')
+  })
+
+  test(`${mode}: a marker applies while the group is paused, loses to a seek, and ends without its group`, () => {
+    const group = new TestGroup(mode, [3])
+    stage(group, A, group.lease(1))
+    group.alter({ paused: true })
+    mark(group, A, true)
+    group.alter({ paused: false })
+    const second = group.lease(1)
+    assert.equal(text(second), '0@1')
+    stage(group, B, second)
+    group.seek(0, 0)
+    group.shard.advance(LEASE_MS)
+    mark(group, B, true)
+    const third = group.lease()
+    assert.equal(text(third), '0@0 0@1 0@2')
+    stage(group, { ...A, serial: 3 }, third)
+    group.shard.send({ kind: 'deleteTopic', topicId: 't' })
+    mark(group, { ...A, serial: 3 }, true)
+    assert.deepEqual(openSerials(group), [])
+  })
+}
+
+test('a late stage is refused, and a late marker leaves the next transaction open', () => {
+  const group = new TestGroup('queue', [1])
+  const lease = group.lease()
+  mark(group, A, false)
+  assert.equal(stage(group, A, lease), 'transaction-ended')
+  stage(group, { ...A, serial: 2 }, lease)
+  mark(group, A, true)
+  assert.deepEqual([openSerials(group), group.state.leased], [[2], 1])
+})
+
+test('the rest of a delivery is lost if an operator has taken one of its records', () => {
+  const group = new TestGroup('queue', [2])
+  const lease = group.lease()
+  group.send({ kind: 'act', request: 'p', action: 'park', runs: [[0, 0, 1]] })
+  assert.equal(stage(group, A, lease), 'delivery-lost')
+})
+
+test('an ordered delivery is acknowledged in order, and across its gaps', () => {
+  const group = new TestGroup('ordered', [9])
+  group.logs[0]!.sparse = { from: 0, offsets: [0, 4, 8] }
+  const lease = group.lease()
+  assert.equal(stage(group, A, lease, [[0, 4, 1]]), 'invalid-field')
+  stage(group, A, lease, [[0, 0, 1]])
+  mark(group, A, true)
+  assert.equal(group.state.partitions[0]!.next, 4)
+  assert.deepEqual(group.settle(lease, ALL_DONE).lost, [])
+})
+
+test('the partition of a member that has left gets its next owner only after the marker', () => {
+  for (const isCommit of [true, false]) {
+    const group = new TestGroup('ordered', [5])
+    const { fence } = group.join('a')[0]!
+    assert.equal(stage(group, A, fence + 1, [[0, 0, 2]]), 'delivery-lost')
+    assert.equal(stage(group, A, fence, [[0, 0, 2]]), undefined)
+    group.leave('a')
+    assert.deepEqual(group.join('b'), [])
+    mark(group, A, isCommit)
+    assert.deepEqual(pluck(group.owned('b'), 'nextOffset'), [isCommit ? 2 : 0])
+  }
+})
+
+test('a member that gave up on its transaction neither parks its input nor acknowledges it again in a longer batch', () => {
+  const group = new TestGroup('ordered', [5], { attemptsMax: 1 })
+  const { fence } = group.join('a')[0]!
+  stage(group, A, fence, [[0, 0, 1]])
+  group.commit('a', { failed: [{ partition: 0, offset: 0, fence }] })
+  const again = group.owned('a')[0]!.fence
+  assert.equal(stage(group, B, again, [[0, 0, 3]]), 'transaction-busy')
+  mark(group, A, true)
+  assert.equal(stage(group, B, again, [[0, 0, 3]]), 'delivery-lost')
+  assert.deepEqual([group.parked, stage(group, B, again, [[0, 1, 2]])], [[], undefined])
+})
+
+/** Workers and members stall, give up, leave and repeat themselves. Returns the inputs of the committed transactions. */
+function copyAtRandom(random: Random, group: TestGroup): string[] {
+  const inputs: { from: Lease | number; runs: readonly RecordRun[] }[] = []
+  const open: { transaction: TransactionRef; runs: readonly RecordRun[] }[] = []
+  const copied: string[] = []
+  const hasMembers = group.state.mode === 'ordered' && random.chance(0.5)
+  const take = (): void => {
+    if (!hasMembers) {
+      const lease = group.tryLease(1 + random.integer(3))
+      if (!('why' in lease)) inputs.push({ from: lease, runs: lease.runs })
+      return
+    }
+    const name = random.pick(['a', 'b'])
+    if (random.chance(0.2)) group.leave(name)
+    for (const { partition, nextOffset, fence } of group.join(name)) {
+      const count = Math.min(1 + random.integer(3), group.logs[partition]!.end - nextOffset)
+      if (count > 0) inputs.push({ from: fence, runs: [[partition, nextOffset, count]] })
+    }
+  }
+  for (let serial = 1; serial <= 2_000 && copied.length < 12; serial++) {
+    take()
+    const { from, runs } = random.pick(inputs.slice(-4))
+    const transaction = { producerId: 1 + (serial % 100), serial }
+    if (stage(group, transaction, from, runs) === undefined) open.push({ transaction, runs })
+    if (random.chance(0.3) && typeof from !== 'number') group.settle(from, ALL_FAILED)
+    if (random.chance(0.2)) group.shard.advance(LEASE_MS)
+    for (const ending of random.chance(0.4) || serial % 50 === 0 ? open.splice(0) : []) {
+      const isCommit = random.chance(0.6)
+      mark(group, ending.transaction, isCommit)
+      if (isCommit) copied.push(...recordsInRuns(ending.runs).map((id) => text([id])))
+    }
+  }
+  return copied
+}
+
+test('each input is acknowledged by exactly one committed transaction, whatever its workers do', () => {
+  const all = upTo(12).map((index) => `${index % 2}@${index >> 1}`)
+  for (let seed = 1; seed <= 40; seed++) {
+    const random = new Random(seed)
+    const shard = new TestShard(() =>
+      random.chance(0.1) ? random.pick(['index', 'checkpoint'] as const) : undefined,
+    )
+    const group = new TestGroup(random.pick(GROUP_MODES), [6, 6], { attemptsMax: null }, shard)
+    assert.deepEqual(copyAtRandom(random, group).sort(), all.toSorted(), `seed ${seed}`)
+  }
+})
