@@ -17,7 +17,8 @@ export const ORDER = {
   'src/services': ['log', 'access', 'metadata', 'groups', 'transactions', 'insight'],
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'compaction', 'replica', 'scan'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
-  'src/api': ['service', 'http'],
+  'src/api': ['service', ['http', 'kafka']],
+  'src/api/kafka': ['wire', 'options.ts', 'handler.ts'],
   'src/cli': [
     'process',
     'client',

@@ -88,9 +88,16 @@ export function machineOf(broker: {
   return `${broker.id % PROCESS_ID_STEP} ${broker.internalHost} ${broker.failureDomain}`
 }
 
+/** Where Kafka clients reach a broker. */
+export interface KafkaAddress {
+  readonly host: string
+  readonly port: number
+}
+
 /** A broker in the metadata. A 'draining' broker gets no new replicas. A 'removed' one is kept only as a record. */
 export interface Member extends BrokerInfo {
   readonly membership: 'active' | 'draining' | 'removed'
+  readonly kafka?: KafkaAddress | undefined
 }
 
 /** A request to create a topic. Omitted values take their defaults. */

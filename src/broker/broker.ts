@@ -14,16 +14,15 @@ import {
   describeSecretMetrics,
 } from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
-import { connectionsWithin, openFilesMax, connectionsInMemory } from './config/open-files.ts'
+import { Gateways, hostAndPort } from './gateways.ts'
 import { findWorkingCluster, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { READER_SCHEDULER } from '../api/service/read/scheduler.ts'
-import { Gateway } from '../api/http/gateway.ts'
 import type { Ports } from '../api/service/ports.ts'
 import type { Pool } from '../base/pools/pool.ts'
 import { ManagementServer } from '../api/http/management.ts'
-import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from '../api/http/options.ts'
+import type { GatewayOptions } from '../api/http/options.ts'
 import { createLogger, type Logger } from '../base/observability/logger.ts'
 import { createMetrics, type Metrics } from '../base/observability/metrics.ts'
 import { countStages, type Stages } from '../base/observability/stages.ts'
@@ -38,7 +37,6 @@ import { parseIdentity } from '../replication/storage/identity.ts'
 import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
 import type { JournaledStore } from '../replication/storage/journaled-store.ts'
 import type { Recovery, RecoveryRequest } from '../services/metadata/port/operation.ts'
-import { VERSION } from '../base/version.ts'
 
 const ASK_CONTROLLER_MS = 1_000
 
@@ -53,6 +51,10 @@ export interface RunningBroker {
   readonly internalPort: number
   /** Undefined without `management.port`. */
   readonly managementPort: number | undefined
+  /** Undefined without `kafka.port`. */
+  readonly kafkaPort: number | undefined
+  /** `host:port`, as clients learn it. */
+  readonly kafkaAddress: string | undefined
   /** The services, as the API sees them. */
   readonly ports: Ports
   /** Resolves once the broker has registered with the controller. */
@@ -135,12 +137,10 @@ class Broker implements RunningBroker {
   readonly #secrets: BrokerSecrets
   readonly #logger: Logger
   readonly #metrics: Metrics
-  readonly #stages: Stages
   readonly #composition: Composition
-  readonly #gateway: Gateway
+  readonly #gateways: Gateways
   readonly #management: ManagementServer
   readonly #monitors: readonly Ticker[]
-  #publicPort = 0
   managementPort: number | undefined
   isRemoved = false
   #stopping: Promise<void> | undefined
@@ -181,7 +181,6 @@ class Broker implements RunningBroker {
     this.#secrets = secrets
     this.#logger = logger
     this.#metrics = metrics
-    this.#stages = stages
     this.ready = new Promise((resolve) => (this.#markReady = resolve))
     this.done = new Promise((resolve, reject) => {
       this.#markDone = (error) => (error === undefined ? resolve() : reject(asError(error)))
@@ -212,6 +211,7 @@ class Broker implements RunningBroker {
       metrics,
       stages,
       publicUrl: () => this.publicUrl,
+      kafkaAddress: () => this.#gateways.kafkaAddress,
       onRemoved: () => {
         this.isRemoved = true
         logger.info({}, 'The cluster removed this broker: it stops.')
@@ -228,7 +228,14 @@ class Broker implements RunningBroker {
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => monitors.damage.onDamage(report))
     secrets.on('change', (change) => this.#secretsChanged(change))
-    this.#gateway = this.#buildGateway(parent)
+    this.#gateways = new Gateways(config, this.#composition.ports, {
+      ...parent,
+      tls: secrets.tls.public,
+      metrics: () => metrics.render(),
+      stages,
+      traffic: node.traffic,
+      log: logger,
+    })
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),
       metrics: () => metrics.render(),
@@ -247,13 +254,13 @@ class Broker implements RunningBroker {
     describeSecretMetrics(metrics, this.#secrets)
     describeMetrics(metrics, { node, transport, disk: monitors.disk })
     describeHealthMetrics(metrics, this.#composition)
-    describeAccessMetrics(metrics, audit, this.#gateway.service.usage)
+    describeAccessMetrics(metrics, audit, this.#gateways.http.service.usage)
   }
 
   #pools(transport: { readonly pools: readonly Pool[] }): readonly Pool[] {
     const { node, services } = this.#composition
     return [
-      ...this.#gateway.pools,
+      ...this.#gateways.http.pools,
       ...transport.pools,
       ...node.router.calls.shares.pools,
       this.#management.connections,
@@ -266,7 +273,7 @@ class Broker implements RunningBroker {
   }
 
   get publicPort(): number {
-    return this.#publicPort
+    return this.#gateways.publicPort
   }
 
   get internalPort(): number {
@@ -274,15 +281,22 @@ class Broker implements RunningBroker {
   }
 
   get publicUrl(): string {
-    const address = { host: this.#config.public.host, port: this.publicPort }
-    return this.#config.publicUrl ?? httpUrl(address, this.#secrets.tls.public !== undefined)
+    return this.#gateways.publicUrl
+  }
+
+  get kafkaPort(): number | undefined {
+    return this.#gateways.kafkaPort
+  }
+
+  get kafkaAddress(): string | undefined {
+    const address = this.#gateways.kafkaAddress
+    return address && hostAndPort(address)
   }
 
   /** Opens all listeners first, so that a port conflict fails the start at once. */
   async listen(): Promise<void> {
     await this.#composition.listen()
-    const { port } = await this.#gateway.listen(this.#config.public)
-    this.#publicPort = port
+    await this.#gateways.listen()
     const { management } = this.#config
     if (management.port !== undefined)
       this.managementPort = await this.#management.listen(management.host, management.port)
@@ -292,7 +306,7 @@ class Broker implements RunningBroker {
   }
 
   adopt(socket: Socket): boolean {
-    return this.#gateway.adopt(socket)
+    return this.#gateways.http.adopt(socket)
   }
 
   /** Joins the cluster in the background. */
@@ -326,7 +340,7 @@ class Broker implements RunningBroker {
     this.#secrets.stop()
     for (const monitor of this.#monitors) monitor.stop()
     await this.#composition.leave()
-    await this.#gateway.close({ drainMs: 1_000, writesMs: 3_000 })
+    await this.#gateways.close()
     await this.#composition.stop()
     await this.#management.close()
     this.#logger.info({}, 'The broker has stopped.')
@@ -352,42 +366,6 @@ class Broker implements RunningBroker {
     audit.recordLogged(change)
     if (change.event === 'cluster-secrets-changed') services.provided?.access.changed({ hasNewSecrets: true })
   }
-
-  #buildGateway(parent: Parent): Gateway {
-    const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
-      this.#config
-    const tls = this.#secrets.tls.public
-    return new Gateway(this.#composition.ports, {
-      ...parent,
-      autoCreateTopics,
-      autoCreateGroups,
-      fastPath: this.#config.fastPath,
-      console: this.#config.console,
-      allowedOrigins,
-      anyOriginTopics,
-      trustedProxies: this.#config.trustedProxies,
-      produceTimeoutMs,
-      inFlightBytesMax: memory.bodyBytesMax,
-      storingBytesMax: memory.storingBytesMax,
-      ingestBytesMax: memory.ingestBytesMax,
-      responseBytesMax: memory.responseBytesMax,
-      sessionUnfinishedBytesMax: memory.sessionBytesMax,
-      backlogBytesMax: memory.backlogBytesMax,
-      waitingRequestBytesMax: memory.waitingRequestBytesMax,
-      followedPartitionsMax: memory.followedPartitionsMax,
-      tls,
-      connectionsMax: Math.min(
-        DEFAULT_GATEWAY_OPTIONS.connectionsMax,
-        connectionsWithin(openFilesMax()),
-        connectionsInMemory(memory.connectionBytesMax, tls !== undefined),
-      ),
-      version: VERSION,
-      metrics: () => this.#metrics.render(),
-      stages: this.#stages,
-      traffic: this.#composition.node.traffic,
-      log: this.#logger,
-    })
-  }
 }
 
 /**
@@ -412,8 +390,4 @@ function asError(error: unknown): Error {
 /** These errors are not bugs, so a stack trace would only bury their message. */
 function needsOperator(error: unknown): error is Error {
   return [IncompatibleVersionError, DamagedStoreError, DataFolderError].some((kind) => error instanceof kind)
-}
-/** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
-function httpUrl({ host, port }: { readonly host: string; readonly port: number }, hasTls = false): string {
-  return `${hasTls ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }

@@ -7,6 +7,7 @@ import type { Logger } from '../base/observability/logger.ts'
 import type { Metrics } from '../base/observability/metrics.ts'
 import type { Health } from '../base/status.ts'
 import { sleep } from '../base/time/clock.ts'
+import type { KafkaAddress } from '../base/topic.ts'
 import type { Message } from '../consensus/paxos/messages.ts'
 import { buildNode, type Node, type NodeEnvironment } from '../replication/node.ts'
 import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
@@ -45,6 +46,8 @@ export interface CompositionOptions extends NodeEnvironment {
   readonly bootstrapCalls: Pick<MembershipOptions, 'askHello' | 'sendBootstrap'>
   /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly publicUrl: () => string
+  /** Where Kafka clients reach it, if they do. */
+  readonly kafkaAddress?: () => KafkaAddress | undefined
   /** The cluster removed this broker. Its process must stop and not restart. */
   readonly onRemoved: () => void
   /** Called at most once. The broker no longer acknowledges anything, and its process must exit. */
@@ -217,6 +220,7 @@ export class Composition {
       group: control.group,
       controller,
       publicUrl,
+      kafkaAddress: () => this.#options.kafkaAddress?.(),
       onRemoved: () => this.#removedBefore(),
       isStopped: () => this.#isStopped,
     })

@@ -14,6 +14,8 @@ export const MAIN_IN_MODULES = fileURLToPath(new URL('../../src/cli/main.js', im
 export interface DevBroker {
   readonly id: string
   readonly url: string
+  /** `host:port` for Kafka clients. */
+  readonly kafka: string
   readonly pid: number
 }
 

@@ -216,6 +216,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     public: { host: '127.0.0.1', port: 0, tls: {} },
     internal: { host: '127.0.0.1', port: 0, tls: { mode: 'require' } },
     management: { host: '127.0.0.1' },
+    kafka: { onlyAddress: false, partitions: 1 },
     publicUrl: undefined,
     seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
     clusterSecrets: [],

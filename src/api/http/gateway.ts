@@ -5,6 +5,7 @@ import { invariant } from '../../base/invariant.ts'
 import { bufferEncryptedInput, requestClass } from '../../base/listener/http-server.ts'
 import { Listener } from '../../base/listener/listener.ts'
 import type { Pool } from '../../base/pools/pool.ts'
+import { newRequestId } from '../service/caller.ts'
 import { strangersTurn } from '../service/gate.ts'
 import type { Ports } from '../service/ports.ts'
 import { ApiService } from '../service/service.ts'
@@ -14,7 +15,7 @@ import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import { AccountedRequest } from './server/accounted-request.ts'
 import { BodyReader } from './server/body-reader.ts'
 import { ClientAddresses } from './server/client-address.ts'
-import { newRequestId, type GatewayContext } from './server/context.ts'
+import type { GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
 import {
   AccountedResponse,
@@ -113,9 +114,13 @@ export class Gateway {
     return bodies.used + ingests.used + frames.used
   }
 
+  get connections(): Pool {
+    return this.#listener.connections
+  }
+
   get pools(): Pool[] {
     return [
-      this.#listener.connections,
+      this.connections,
       ...Object.values(this.service.pools),
       ...Object.values(this.service.queues).map(({ places }) => places),
     ]

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { SynodError } from '../../base/errors.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
 import { ANONYMOUS, isStranger, UNKNOWN_CALLER, type Principal } from '../../services/access/principal.ts'
@@ -40,6 +41,13 @@ export interface Arrival {
   /** The address of the socket. It differs from `address` behind a trusted proxy. */
   readonly peer: string
   readonly account: ConnectionAccount
+}
+
+const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
+let requestCount = 0
+
+export function newRequestId(): string {
+  return `${REQUEST_ID_PREFIX}-${(++requestCount).toString(36)}`
 }
 
 /** Work that outlives the check at its start. */

@@ -1,11 +1,22 @@
 import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
-import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../base/topic.ts'
+import {
+  AUDIT_TOPIC,
+  TOPIC_NAME,
+  TOPIC_NAME_HINT,
+  type Topic,
+  type TopicQuery,
+  type TopicSpec,
+} from '../../base/topic.ts'
+import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
-import { auditFirstUse } from './audit.ts'
+import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 
-// Lookups for a caller that has been authorized: their errors reveal whether a topic exists.
+// Except for `findTopics` and `visibleTopics`, these are for a caller that has been authorized: their errors reveal whether a topic exists.
+
+const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
+const CREATIONS_PER_LOOKUP_MAX = 100
 
 /** Groups are named like topics. Errors: 'invalid-parameter'. */
 export function checkName(kind: 'topic' | 'group', name: string): void {
@@ -43,14 +54,72 @@ async function findOrCreateUnknown(caller: Caller, name: string): Promise<Topic>
   checkName('topic', name)
   const topic = await caller.ports.topics.find(name)
   if (topic !== undefined) return topic
-  if (!caller.options.autoCreateTopics || !permits(caller.principal.grants, 'manage', { topic: name }))
-    throw topicNotFound(caller, name)
-  return caller.service.newTopics.get(name) ?? createTopic(caller, name)
+  if (!mayAutoCreate(caller, name)) throw topicNotFound(caller, name)
+  return autoCreate(caller, name, DEFAULT_SPEC)
 }
 
-function createTopic(caller: Caller, name: string): Promise<Topic> {
+/**
+ * Finds many topics, and asks the controller at most once. With `spec`, it creates missing ones as `findOrCreateTopic` does. A name
+ * gets an error in place of its topic if the caller may not see it, and as in `findOrCreateTopic`.
+ */
+export async function findTopics(
+  caller: Caller,
+  names: ReadonlySet<string>,
+  spec?: TopicSpec,
+): Promise<Map<string, Topic | Error>> {
+  const { topics } = caller.ports
+  const found = new Map<string, Topic | Error>()
+  // One error stands for all, because a request can name thousands.
+  const notFound = new SynodError('topic-not-found', 'There is no such topic.')
+  let caughtUp: Promise<unknown> | undefined
+  let refusal: Error | undefined
+  const creations: Promise<unknown>[] = []
+  for (const name of names)
+    try {
+      if (refusal !== undefined && !permits(caller.principal.grants, 'see-topic', { topic: name }))
+        throw refusal
+      caller.authorize({ rule: 'see-topic', topic: name })
+      checkName('topic', name)
+      if (name !== AUDIT_TOPIC) rejectInternalTopic(name)
+      if (topics.known(name) === undefined) await (caughtUp ??= topics.find(name))
+      found.set(name, topics.known(name) ?? notFound)
+      if (found.get(name) !== notFound || spec === undefined || !mayAutoCreate(caller, name)) continue
+      if (creations.length === CREATIONS_PER_LOOKUP_MAX) continue
+      const keep = (result: Topic | Error) => found.set(name, result)
+      creations.push(autoCreate(caller, name, spec).then(keep, keep))
+    } catch (error) {
+      if (isDenial(error)) refusal = error
+      found.set(name, error as Error)
+    }
+  await Promise.all(creations)
+  return found
+}
+
+/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
+export function visibleTopics(
+  { ports, principal }: Caller,
+  range: Partial<TopicQuery> = {},
+): readonly Topic[] {
+  const query = { prefix: '', after: '', limit: Infinity, ...range }
+  if (permits(principal.grants, 'observe')) return ports.topics.list(query)
+  const found = patternsOf(principal.grants, ['read', 'produce', 'manage']).flatMap((pattern) => {
+    const stem = pattern.replace('*', '')
+    const prefix = stem.startsWith(query.prefix) ? stem : query.prefix
+    if (!prefix.startsWith(stem)) return []
+    if (stem !== pattern) return ports.topics.list({ ...query, prefix })
+    return ports.topics.list({ ...query, prefix, limit: 1 }).filter(({ name }) => name === pattern)
+  })
+  return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
+}
+
+function mayAutoCreate({ options, principal }: Caller, name: string): boolean {
+  return options.autoCreateTopics && permits(principal.grants, 'manage', { topic: name })
+}
+
+function autoCreate(caller: Caller, name: string, spec: TopicSpec): Promise<Topic> {
   const { ports, service, meter, principal } = caller
-  const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
+  const running = service.newTopics.get(name)
+  if (running !== undefined) return running
   const create = () =>
     service.queues.topicCreations.run(meter.holder, () =>
       ports.topics.create(name, spec, authorOf(principal)),

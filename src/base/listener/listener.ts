@@ -8,17 +8,27 @@ import { disconnect, rawSocketOf } from './raw-socket.ts'
 import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
-export interface ListenerOptions {
+interface HttpPort {
   /** For metrics and logs. */
   readonly name: 'public' | 'internal' | 'management'
   /** Serves the plain and the decrypted connections. It must not listen itself. */
   readonly http: HttpServer
-  /** Undefined for plain HTTP. */
-  readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
   /** Gets each connection before `http` does. `serveHttp` passes it on, with the bytes in its stream. */
   readonly intercept?: ((socket: Socket, serveHttp: () => void) => void) | undefined
   /** Includes connections that are still in their handshake. */
   readonly connectionsMax: number
+}
+
+/** A port for another protocol. It uses the places of an HTTP port, because all connections use the same file descriptors. */
+interface OtherPort {
+  readonly http?: undefined
+  serve(socket: Socket): void
+  readonly connections: Pool
+}
+
+export type ListenerOptions = (HttpPort | OtherPort) & {
+  /** Undefined without TLS. */
+  readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
   /** Accepting a connection failed. The listener continues. */
   onError(error: Error): void
 }
@@ -46,15 +56,18 @@ export class Listener {
   readonly #adopted = new Set<Socket>()
 
   constructor(options: ListenerOptions) {
-    const { name, front, connectionsMax: capacity } = options
+    const { front } = options
     this.#options = options
     this.#front = front && new TlsFront({ ...front, serve: (socket, http) => this.#serve(socket, http) })
-    this.connections = new Pool({
-      name: `${name}-connections`,
-      unit: 'connections',
-      capacity,
-      loser: 'oldest',
-    })
+    this.connections =
+      options.http === undefined
+        ? options.connections
+        : new Pool({
+            name: `${options.name}-connections`,
+            unit: 'connections',
+            capacity: options.connectionsMax,
+            loser: 'oldest',
+          })
     this.#tcp = createServer(TCP_OPTIONS, (socket) => this.#accept(socket))
   }
 
@@ -82,12 +95,15 @@ export class Listener {
     else this.#front.accept(socket, holder.caller)
   }
 
-  #serve(socket: Socket, http = this.#options.http): void {
+  #serve(socket: Socket, refusing?: HttpServer): void {
+    const options = this.#options
     const place = this.placeOf(socket)
     place.unpin(() => disconnect(socket))
-    const serveHttp = (): void => this.#pace.serve(socket, place, http)
-    if (this.#options.intercept === undefined || http !== this.#options.http) serveHttp()
-    else this.#options.intercept(socket, serveHttp)
+    if (refusing !== undefined) return this.#pace.serve(socket, place, refusing)
+    if (options.http === undefined) return options.serve(socket)
+    const serveHttp = (): void => this.#pace.serve(socket, place, options.http)
+    if (options.intercept === undefined) serveHttp()
+    else options.intercept(socket, serveHttp)
   }
 
   /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */
@@ -111,7 +127,7 @@ export class Listener {
       this.#tcp.listen({ host, port, backlog: BACKLOG }, () => {
         this.#tcp.off('error', reject).on('error', (error) => this.#options.onError(error))
         // Without this event, the HTTP server checks no header timeout and cannot close its connections.
-        this.#options.http.emit('listening')
+        this.#options.http?.emit('listening')
         resolve()
       })
     })
@@ -125,7 +141,7 @@ export class Listener {
     ]
     this.#pace.close()
     this.#front?.close()
-    this.#options.http.close()
+    this.#options.http?.close()
     await Promise.all(closed)
   }
 }

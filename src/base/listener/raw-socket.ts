@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { isLoopback } from '../loopback.ts'
 
 /**
  * The TCP socket below a TLS socket, or the plain socket itself. Only it can send a reset, and only it shows progress
@@ -16,4 +17,9 @@ export function disconnect(socket: Socket): void {
   // `resetAndDestroy` sets this flag too. But it closes the TCP socket first, and the TLS socket then frees a parser that still runs.
   if (socket.writableLength > 0) Object.assign(rawSocketOf(socket), { resetAndClosing: true })
   socket.destroy()
+}
+
+/** Whether the other end is on this machine. It may be a proxy. */
+export function isLocalConnection({ remoteAddress, localAddress }: Socket): boolean {
+  return isLoopback(remoteAddress) || (remoteAddress !== undefined && remoteAddress === localAddress)
 }

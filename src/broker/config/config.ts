@@ -11,7 +11,7 @@ import {
   sizeText,
   type MemoryShares,
 } from './memory.ts'
-import { checkEncryption, checkPortsDiffer, checkTls } from './network-rules.ts'
+import { checkEncryption, checkKafka, checkPortsDiffer, checkTls } from './network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from './schema.ts'
 import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './sentences.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
@@ -194,6 +194,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   checkTls(settings, report)
   checkEncryption(settings, secrets, report)
   checkPortsDiffer(settings, report)
+  checkKafka(settings, report)
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
     report(
       `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,

@@ -1,6 +1,6 @@
 import { isLoopback } from '../../base/loopback.ts'
 import type { ValidSettings } from './schema.ts'
-import type { ReportProblem, Seed } from './values.ts'
+import { parseAddress, type ReportProblem, type Seed } from './values.ts'
 
 /** How a connection between brokers is protected: not at all, or by TLS with the cluster secret or with certificates. */
 export type Protection = 'plaintext' | 'secret' | 'certificates'
@@ -72,13 +72,27 @@ export function checkTls(settings: ValidSettings, report: ReportProblem): void {
     )
 }
 
+/** The ports that a broker listens on. */
+export function listenersOf(settings: Pick<ValidSettings, 'public' | 'internal' | 'management' | 'kafka'>) {
+  return (['public', 'internal', 'management', 'kafka'] as const).flatMap((name) => {
+    const { host, port } = { host: settings.public.host, ...settings[name] }
+    return port === undefined ? [] : [{ name, host, port }]
+  })
+}
+
 export function checkPortsDiffer(settings: ValidSettings, report: ReportProblem): void {
-  const names = ['public', 'internal', 'management'] as const
-  for (const [index, name] of names.entries()) {
-    const { host, port = 0 } = settings[name]
-    const same = names
-      .slice(0, index)
-      .find((other) => settings[other].host === host && settings[other].port === port)
+  const listeners = listenersOf(settings)
+  for (const [index, { name, host, port }] of listeners.entries()) {
+    const same = listeners.slice(0, index).find((other) => other.host === host && other.port === port)?.name
     if (port !== 0 && same !== undefined) report(`${same}.port and ${name}.port are both ${port}.`)
   }
+}
+
+export function checkKafka({ kafka: { port, advertised } }: ValidSettings, report: ReportProblem): void {
+  if (advertised === undefined) return
+  if (port === undefined) report('kafka.advertised also needs kafka.port.')
+  if (parseAddress(advertised) === undefined)
+    report(
+      `kafka.advertised '${advertised}' is not of the form host:port, for example synod-1.example.com:9092.`,
+    )
 }

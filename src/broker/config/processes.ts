@@ -6,6 +6,7 @@ import { SynodError } from '../../base/errors.ts'
 import { brokerId, PROCESS_ID_STEP, PROCESSES_MAX } from '../../base/ids.ts'
 import type { BrokerConfig } from './config.ts'
 import { MEMORY_BYTES_MIN, memoryShares, sizeText } from './memory.ts'
+import { listenersOf } from './network-rules.ts'
 import type { Seed } from './values.ts'
 
 /** A busy broker uses its event loop, and half a core for the threads of the disk and the garbage collector. */
@@ -72,11 +73,9 @@ function* problemsOf(config: BrokerConfig, count: number): Generator<string> {
     yield `With several processes, brokerId must be below ${PROCESS_ID_STEP}: the further processes add multiples of ${PROCESS_ID_STEP} to it.`
   if (config.memory.budgetBytes < count * MEMORY_BYTES_MIN)
     yield `${count} processes share memory ${sizeText(config.memory.budgetBytes)}, but need at least ${sizeText(count * MEMORY_BYTES_MIN)}.`
-  const ranges = (['public', 'internal', 'management'] as const).flatMap((name) => {
-    const { host, port } = config[name]
-    if (port === undefined) return []
+  const ranges = listenersOf(config).map(({ name, host, port }) => {
     const last = port + count - (name === 'public' ? 0 : 1)
-    return [{ name, host, port, last, text: `${name}.port (${port} to ${last})` }]
+    return { name, host, port, last, text: `${name}.port (${port} to ${last})` }
   })
   for (const [at, { name, host, port, last, text }] of ranges.entries()) {
     const other = ranges
@@ -95,7 +94,7 @@ function* problemsOf(config: BrokerConfig, count: number): Generator<string> {
  */
 export function processConfig(machine: BrokerConfig, index: number, count: number): BrokerConfig {
   if (count === 1) return machine
-  const { public: shared, internal, management } = machine
+  const { public: shared, internal, management, kafka } = machine
   const port = shared.port + 1 + index
   return {
     ...machine,
@@ -105,6 +104,11 @@ export function processConfig(machine: BrokerConfig, index: number, count: numbe
     publicUrl: urlWithPort(machine, port),
     internal: { ...internal, port: internal.port + index },
     management: { ...management, port: management.port && management.port + index },
+    kafka: {
+      ...kafka,
+      port: kafka.port && kafka.port + index,
+      advertised: kafka.advertised?.replace(/\d+$/, (first) => String(Number(first) + index)),
+    },
     seeds: seedsOf(machine, index, count),
     memory: memoryShares(Math.floor(machine.memory.budgetBytes / count)),
   }

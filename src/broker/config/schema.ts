@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { PROCESSES_MAX } from '../../base/ids.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../base/topic.ts'
 
 /** One setting, with its names in a file, on the command line and in the environment. */
 export interface ConfigField {
@@ -86,6 +87,29 @@ export const SCHEMA = z.strictObject({
       port: port
         .optional()
         .describe('Port for probes and /metrics, in plain HTTP and without a key. Default: none.'),
+    })
+    .prefault({}),
+  kafka: z
+    .strictObject({
+      port: port
+        .optional()
+        .describe('Port for Kafka clients, with the host and the TLS of `public`. Default: none.'),
+      advertised: z
+        .string()
+        .optional()
+        .describe(
+          'The host:port at which Kafka clients reach this broker. Default: the host of publicUrl, and kafka.port.',
+        ),
+      onlyAddress: z
+        .boolean()
+        .default(false)
+        .describe('Name no other broker to Kafka clients, so that one port is enough behind a tunnel.'),
+      partitions: z
+        .int()
+        .min(1)
+        .max(PARTITIONS_PER_TOPIC_MAX)
+        .default(1)
+        .describe('Partitions of a topic that a Kafka client creates without naming a number.'),
     })
     .prefault({}),
   publicUrl: z

@@ -20,15 +20,23 @@ const SECRET_BYTES_MIN = 32
 /** A forged message is checked against each secret, so their number is bounded. */
 const SECRETS_MAX = 3
 
+/** Reads `host:port`, where an IPv6 address is in brackets. */
+export function parseAddress(text: string): { readonly host: string; readonly port: number } | undefined {
+  const [, host, port] = /^(\[[0-9a-fA-F:.]+\]|[^:\s]{1,255}):([1-9]\d{0,4})$/.exec(text) ?? []
+  return host === undefined || Number(port) > 65_535
+    ? undefined
+    : { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) }
+}
+
 /** Reads `id=host:port`. */
 export function parseSeed(text: string, report: ReportProblem): Seed[] {
-  const match = /^([1-9]\d{0,4})=(\[[0-9a-fA-F:.]+\]|[^:\s]+):([1-9]\d{0,4})$/.exec(text)
-  const [id, address, portNumber] = [Number(match?.[1]), match?.[2] ?? '', Number(match?.[3])]
-  if (match === null || id > 65_535 || portNumber > 65_535) {
+  const [, id, rest = ''] = /^([1-9]\d{0,4})=(.*)$/.exec(text) ?? []
+  const address = parseAddress(rest)
+  if (address === undefined || Number(id) > 65_535) {
     report(`The seed '${text}' is not of the form id=host:port, for example 1=10.0.0.1:9080.`)
     return []
   }
-  return [{ id: brokerId(id), host: address.replaceAll(/[[\]]/g, ''), port: portNumber }]
+  return [{ id: brokerId(Number(id)), ...address }]
 }
 
 /** Reads the cluster secrets from either setting, one from each line. Messages never include a secret. */

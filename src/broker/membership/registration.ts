@@ -1,9 +1,10 @@
-import { SynodError } from '../../base/errors.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { requireLevel, SynodError } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { PeerAddress } from '../../replication/transport/transport.ts'
 import { IncompatibleVersionError } from '../../base/feature-level.ts'
-import type { BrokerInfo } from '../../base/topic.ts'
+import type { BrokerInfo, KafkaAddress } from '../../base/topic.ts'
 import { VERSION } from '../../base/version.ts'
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import type { MetadataGroup } from '../../services/metadata/machine/metadata-group.ts'
@@ -19,6 +20,7 @@ interface RegistrationOptions extends Node<Metadata> {
   readonly controller: ControllerCalls
   /** Where clients reach this broker. */
   readonly publicUrl: () => string
+  readonly kafkaAddress: () => KafkaAddress | undefined
   /** The cluster removed this broker while it was down. */
   readonly onRemoved: () => void
   readonly isStopped: () => boolean
@@ -66,6 +68,7 @@ export class Registration {
       try {
         await this.#send()
         voteEligibility.registeredWith(undefined)
+        this.#advertiseKafka().catch(this.#options.fatal)
         return this.#watchForRemoval()
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
@@ -96,6 +99,21 @@ export class Registration {
       levels: metadata.supportedLevels,
     }
     await controller.register(info, isUnheard)
+  }
+
+  /** A new cluster reaches the level for this only after all founders have registered, and an old one after its upgrade. */
+  async #advertiseKafka(): Promise<void> {
+    const { self, metadata, controller, clock, kafkaAddress, isStopped } = this.#options
+    const address = kafkaAddress()
+    while (!isStopped() && !isDeepStrictEqual(metadata.broker(self.broker)?.kafka, address))
+      try {
+        requireLevel(metadata.level, 3, 'The Kafka port')
+        await controller.change({ kind: 'advertiseKafka', broker: self.broker, ...(address && { address }) })
+        return
+      } catch (error) {
+        if (!(error instanceof SynodError)) throw error
+        await sleep(clock, RETRY_MS / 2)
+      }
   }
 
   /** This broker is registered with another store. It remains a learner until the controller replaces that store. */

@@ -15,6 +15,7 @@ import { Supervisor, type BrokerEvent, type RunningProcess } from '../supervisor
 interface DevOptions extends BrokerOptions {
   readonly brokers?: number
   readonly port?: number
+  readonly kafkaPort?: number
   readonly data: string
   readonly json?: boolean
   readonly restart: boolean
@@ -37,6 +38,11 @@ export function addDev(program: Command, output: Output): void {
     .option(
       '--port <port>',
       'first of the consecutive public ports; 0 picks free ports (default: 8080)',
+      parseWhole,
+    )
+    .option(
+      '--kafka-port <port>',
+      'the same for Kafka clients (default: 9092, or free ports with --port)',
       parseWhole,
     )
     .option(

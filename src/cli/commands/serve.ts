@@ -24,7 +24,13 @@ interface ServeOptions {
 
 /** The line that `--ready-json` prints for the parent process. */
 export type ReadyLine =
-  | { readonly ready: true; readonly id: string; readonly url: string; readonly pid: number }
+  | {
+      readonly ready: true
+      readonly id: string
+      readonly url: string
+      readonly kafka?: string | undefined
+      readonly pid: number
+    }
   | {
       readonly ready: false
       readonly error: string
@@ -155,9 +161,18 @@ async function run(
   ])
   const id = String(broker.id)
   if (!isStopRequested) {
-    const line: ReadyLine = { ready: true, id, url: broker.publicUrl, pid: process.pid }
+    const line: ReadyLine = {
+      ready: true,
+      id,
+      url: broker.publicUrl,
+      kafka: broker.kafkaAddress,
+      pid: process.pid,
+    }
+    const kafka = line.kafka === undefined ? '' : `, and Kafka clients at ${line.kafka}`
     output.line(
-      isJson ? JSON.stringify(line) : `Broker ${id} serves ${line.url} (data in ${config.dataFolder}).`,
+      isJson
+        ? JSON.stringify(line)
+        : `Broker ${id} serves ${line.url}${kafka} (data in ${config.dataFolder}).`,
     )
     await Promise.race([broker.done, stopRequested])
   }

@@ -27,7 +27,7 @@ export function brokerSpecs(
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
   const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
-  return cluster.brokers.map(({ id, publicPort, internalPort }) => {
+  return cluster.brokers.map(({ id, publicPort, internalPort, kafkaPort = 0 }) => {
     const dataFolder = join(folder, `broker-${id}`)
     mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
     const settings = {
@@ -35,6 +35,7 @@ export function brokerSpecs(
       '--data-folder': dataFolder,
       '--public-host': host,
       '--public-port': String(publicPort),
+      '--kafka-port': String(kafkaPort),
       '--internal-host': '127.0.0.1',
       '--internal-port': String(internalPort),
       '--seeds': seeds,

@@ -21,6 +21,7 @@ export interface DevBroker {
   readonly id: number
   readonly publicPort: number
   readonly internalPort: number
+  readonly kafkaPort?: number | undefined
 }
 
 /** The state that must survive a restart: broker ids, ports and the cluster secret. */

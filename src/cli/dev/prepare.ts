@@ -14,6 +14,7 @@ import { freePorts, isPortFree } from './ports.ts'
 export interface ClusterRequest {
   readonly brokers?: number
   readonly port?: number
+  readonly kafkaPort?: number
   readonly host: string
 }
 
@@ -25,6 +26,7 @@ export interface PreparedCluster {
 
 const DEFAULT_BROKERS = 3
 const DEFAULT_PORT = 8080
+const DEFAULT_KAFKA_PORT = 9092
 /** Every broker is a voter, and a group has at most seven voters. */
 const BROKERS_MAX = 7
 const LOOPBACK = '127.0.0.1'
@@ -46,8 +48,20 @@ export async function prepareCluster(folder: string, request: ClusterRequest): P
   const ids = brokerIds(folder, before, request.brokers)
   const publicPorts = await choosePublicPorts(ids.length, before, request)
   const internalPorts = await chooseInternalPorts(ids, before, new Set(publicPorts), notes)
+  const kafkaPorts = await chooseKafkaPorts(
+    ids.length,
+    before,
+    request,
+    new Set([...publicPorts, ...internalPorts]),
+    notes,
+  )
   const brokers = ids.map((id, index): DevBroker => {
-    return { id, publicPort: publicPorts[index] ?? 0, internalPort: internalPorts[index] ?? 0 }
+    return {
+      id,
+      publicPort: publicPorts[index] ?? 0,
+      internalPort: internalPorts[index] ?? 0,
+      kafkaPort: kafkaPorts[index],
+    }
   })
   const cluster: DevClusterFile = {
     version: 1,
@@ -112,6 +126,35 @@ async function chooseInternalPorts(
   if (before !== undefined)
     notes.push('An internal port is taken by another process: the brokers get new ones.')
   return freePorts(ids.length, LOOPBACK, except)
+}
+
+/** Many machines run a Kafka already, so only ports that the user has named must be free. */
+async function chooseKafkaPorts(
+  count: number,
+  before: DevClusterFile | undefined,
+  { kafkaPort, port, host }: ClusterRequest,
+  except: ReadonlySet<number>,
+  notes: string[],
+): Promise<number[]> {
+  const known = before?.brokers.flatMap((broker) => broker.kafkaPort ?? []) ?? []
+  const first = kafkaPort ?? known[0] ?? (port === undefined ? DEFAULT_KAFKA_PORT : 0)
+  if (first + count - 1 > 65_535)
+    throw new CommandError(EXIT.usage, `--kafka-port ${first} leaves no room for ${count} ports.`)
+  if (first === 0) return freePorts(count, host, except)
+  const kept = kafkaPort === undefined ? known : []
+  const next = kept.length === 0 ? first : Math.max(...kept) + 1
+  const ports = [...kept, ...Array.from({ length: count - kept.length }, (_, index) => next + index)]
+  for (const each of ports) {
+    if (!except.has(each) && (await isPortFree(each, host))) continue
+    const sentence = `Port ${each} on ${host} is taken by another process`
+    if (kafkaPort !== undefined)
+      throw new CommandError(EXIT.unavailable, `${sentence}.`, {
+        hint: 'Choose other ports with --kafka-port, or free ones with --kafka-port 0.',
+      })
+    notes.push(`${sentence}: Kafka clients get other ports.`)
+    return freePorts(count, host, except)
+  }
+  return ports
 }
 
 /** Excludes a removed broker from the next start. Its folder is kept for inspection. */

@@ -101,10 +101,20 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
           ),
         ]
       : [outColors.cyan(`  npx synod tail greetings --from earliest --url ${second.url}`)]),
+    ...kafkaLines(first, access),
     ...kill,
     '',
     'Ctrl-C stops the cluster and keeps the data.',
   ].join('\n')
+}
+
+function kafkaLines({ kafka }: RunningProcess, access: DevAccess): string[] {
+  const login =
+    ' -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=key -X sasl.password=$SYNOD_KEY'
+  return [
+    `Or with any Kafka client, at ${kafka}:`,
+    outColors.cyan(`  kcat -b ${kafka} -C -t greetings${access === 'open' ? '' : login}`),
+  ]
 }
 
 function keyLines(access: DevAccess, folder: string): string[] {

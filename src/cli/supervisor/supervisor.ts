@@ -38,7 +38,8 @@ export interface SupervisorOptions {
 interface Broker {
   readonly spec: BrokerSpec
   child?: ChildProcess | undefined
-  url?: string | undefined
+  /** Set while it is ready. */
+  addresses?: Addresses | undefined
   isRemoved: boolean
   /** A client has asked for its process to be killed. */
   isKillRequested?: boolean
@@ -46,9 +47,14 @@ interface Broker {
   restartTimer?: NodeJS.Timeout
 }
 
-export interface RunningProcess {
-  readonly id: string
+interface Addresses {
   readonly url: string
+  /** `host:port` for Kafka clients. */
+  readonly kafka?: string | undefined
+}
+
+export interface RunningProcess extends Addresses {
+  readonly id: string
   readonly pid: number
 }
 
@@ -71,8 +77,10 @@ export class Supervisor {
 
   /** The running brokers that have reported ready. */
   get running(): readonly RunningProcess[] {
-    return this.#brokers.flatMap(({ spec, child, url }) =>
-      child?.pid === undefined || url === undefined ? [] : [{ id: spec.id, url, pid: child.pid }],
+    return this.#brokers.flatMap(({ spec, child, addresses }) =>
+      child?.pid === undefined || addresses === undefined
+        ? []
+        : [{ id: spec.id, ...addresses, pid: child.pid }],
     )
   }
 
@@ -126,7 +134,7 @@ export class Supervisor {
           if (broker.child !== child) return
           const pid = child.pid ?? 0
           broker.child = undefined
-          broker.url = undefined
+          broker.addresses = undefined
           ended()
           const sentence = broker.isKillRequested === true ? KILLED_ON_REQUEST : (failure?.message ?? reason)
           broker.isKillRequested = false
@@ -154,7 +162,7 @@ export class Supervisor {
         if ('removed' in line) broker.isRemoved = true
         else if ('kill' in line) this.#killOnRequest(line.kill)
         else if ('url' in line) {
-          broker.url = line.url
+          broker.addresses = line
           this.#options.onEvent({ kind: 'ready', id: spec.id, pid: child.pid ?? 0, url: line.url, isRestart })
           resolve()
         } else {
@@ -181,7 +189,7 @@ export class Supervisor {
 }
 
 type ChildLine =
-  | { readonly url: string }
+  | Addresses
   | { readonly removed: true }
   | { readonly kill: string }
   | { readonly error: string; readonly hint: string | undefined; readonly exitCode: number }
@@ -191,7 +199,8 @@ function parseReadyLine(text: string): ChildLine | undefined {
     const line = JSON.parse(text) as Readonly<Record<string, unknown>>
     if (line['removed'] === true) return { removed: true }
     if (typeof line['kill'] === 'string') return { kill: line['kill'] }
-    if (line['ready'] === true) return { url: String(line['url']) }
+    if (line['ready'] === true)
+      return { url: String(line['url']), ...(typeof line['kafka'] === 'string' && { kafka: line['kafka'] }) }
     if (line['ready'] !== false) return undefined
     const hint = typeof line['hint'] === 'string' ? line['hint'] : undefined
     return { error: String(line['error']), hint, exitCode: Number(line['exitCode']) || EXIT.internal }

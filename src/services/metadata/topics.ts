@@ -1,3 +1,4 @@
+import type { GroupId } from '../../base/ids.ts'
 import type { Author } from '../access/principal.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
 import type { TopicId } from '../../base/ids.ts'
@@ -53,6 +54,10 @@ export class TopicDirectory {
 
   known(name: string): Topic | undefined {
     return this.#group.metadata.topic(name)
+  }
+
+  ofGroup(group: GroupId): Topic | undefined {
+    return this.#group.metadata.partition(group)?.topic
   }
 
   watch(name: string, listener: (topic: Topic) => void): () => void {

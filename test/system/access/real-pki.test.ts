@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { Access } from '../../../clients/typescript/src/access.ts'
 import type { KeyPair } from '../../../src/cli/tls/authority.ts'
-import { clientCertificateOf } from '../../../src/api/http/server/client-certificate.ts'
+import { certificateOf } from '../../../src/api/service/client-certificate.ts'
 import { fetchKeys } from '../../../src/services/access/jwt/fetch-keys.ts'
 import { loadCertificates } from '../../../src/base/listener/certificates.ts'
 import { Listener } from '../../../src/base/listener/listener.ts'
@@ -38,7 +38,7 @@ function company(t: TestContext) {
     const certificates = load(kind, pair, clientCa)
     const listener = new Listener({
       http: createServer((request, response) => {
-        const client = clientCertificateOf(request)
+        const client = certificateOf(request.socket)
         response.end(typeof client === 'object' ? client.subject : (client ?? 'anonymous'))
       }),
       name: 'public',

@@ -78,6 +78,7 @@ export const SAMPLE_LOG = [
   },
   { kind: 'deleteIssuer', name: 'machines', ifVersion: 'v1', by: BY_KEY },
   { kind: 'renameCluster', name: 'prod-eu' },
+  { kind: 'advertiseKafka', broker: 1, address: { host: 'synod-1', port: 9092 } },
   {
     kind: 'startErasure',
     requestId: 'erase',

@@ -4,7 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
-import { findPartition, findTopic } from '../../service/topics.ts'
+import { findPartition, findTopic, visibleTopics } from '../../service/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
@@ -19,7 +19,7 @@ import {
 } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
-import { sortedTopics, visibleTopics } from './topic-list.ts'
+import { sortedTopics } from './topic-list.ts'
 
 const MINUTES = { min: 1, max: 15, default: 15 }
 const BUCKETS = { min: 1, max: 1_000, default: 100 }

@@ -1,9 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
-import { replicationFactorOf, TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
-import { patternsOf } from '../../../services/access/grants.ts'
-import { permits } from '../../../services/access/requirements.ts'
+import { replicationFactorOf, TOPIC_NAME, type Topic } from '../../../base/topic.ts'
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
+import { visibleTopics } from '../../service/topics.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { booleanParameter } from '../api/parameters.ts'
@@ -136,23 +135,6 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
     return c.json({ items, nextPageToken, totals }, 200)
   },
 })
-
-/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
-export function visibleTopics(
-  { ports, principal }: RequestContext,
-  range: Partial<TopicQuery> = {},
-): readonly Topic[] {
-  const query = { prefix: '', after: '', limit: Infinity, ...range }
-  if (permits(principal.grants, 'observe')) return ports.topics.list(query)
-  const found = patternsOf(principal.grants, ['read', 'produce', 'manage']).flatMap((pattern) => {
-    const stem = pattern.replace('*', '')
-    const prefix = stem.startsWith(query.prefix) ? stem : query.prefix
-    if (!prefix.startsWith(stem)) return []
-    if (stem !== pattern) return ports.topics.list({ ...query, prefix })
-    return ports.topics.list({ ...query, prefix, limit: 1 }).filter(({ name }) => name === pattern)
-  })
-  return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
-}
 
 export async function sortedTopics(
   { ports, service, meter }: RequestContext,

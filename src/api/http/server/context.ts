@@ -1,7 +1,6 @@
-import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { Caller, type Need } from '../../service/caller.ts'
+import { Caller, newRequestId, type Need } from '../../service/caller.ts'
 import type { Ports } from '../../service/ports.ts'
 import type { ApiService } from '../../service/service.ts'
 import type { ConnectionAccount } from '../../service/resources/connection-account.ts'
@@ -9,18 +8,11 @@ import type { GatewayOptions } from '../options.ts'
 import type { ClientAddresses } from './client-address.ts'
 import { NO_QUERY, type RequestHead } from './request.ts'
 
-const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 /** The paths of probes end like this. */
 const PROBE = /^\/[a-z]+z$/
 const NO_PARAMS: readonly string[] = []
 const PUBLIC: Need = { rule: 'public' }
 export const NO_BODY: Buffer = Buffer.alloc(0)
-
-let requestCount = 0
-
-export function newRequestId(): string {
-  return `${REQUEST_ID_PREFIX}-${(++requestCount).toString(36)}`
-}
 
 /** State that all handlers of a gateway share. */
 export interface GatewayContext {

@@ -1,13 +1,14 @@
 import { SynodError } from '../../../base/errors.ts'
+import { isLocalConnection } from '../../../base/listener/raw-socket.ts'
 import { isLoopback } from '../../../base/loopback.ts'
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
 import { KEY_TEXT } from '../../../services/access/keys.ts'
 import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
 import type { Caller } from '../../service/caller.ts'
+import { certificateOf } from '../../service/client-certificate.ts'
 import { admit, type Terms } from '../../service/gate.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { withoutPort } from './client-address.ts'
-import { clientCertificateOf } from './client-certificate.ts'
 import type { RequestHead } from './request.ts'
 
 /** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
@@ -46,24 +47,27 @@ export class RequestCredentials implements PresentedCredentials {
   /** The certificate of a proxy says nothing about the clients behind it. */
   get certificate(): PresentedCredentials['certificate'] {
     const { forwarded, via, 'x-forwarded-for': forwardedFor, 'x-real-ip': realIp } = this.#request.headers
-    return (forwarded ?? via ?? forwardedFor ?? realIp) === undefined
-      ? clientCertificateOf(this.#request)
-      : undefined
+    const isProxied = (forwarded ?? via ?? forwardedFor ?? realIp) !== undefined
+    return isProxied || isFromOtherPage(this.#request) ? undefined : certificateOf(this.#request.socket)
   }
 
   get isPrivate(): boolean {
-    return 'encrypted' in this.#request.socket || this.#isFromThisMachine
+    return 'encrypted' in this.#request.socket || isLocalConnection(this.#request.socket)
   }
 
   /** The request comes from the broker's own machine, and no proxy has relayed it for another. */
   get isLocal(): boolean {
-    return this.#isFromThisMachine && !this.isRelayed
+    return isLocalConnection(this.#request.socket) && !this.isRelayed
   }
+}
 
-  get #isFromThisMachine(): boolean {
-    const { remoteAddress, localAddress } = this.#request.socket
-    return isLoopback(remoteAddress) || (remoteAddress !== undefined && remoteAddress === localAddress)
-  }
+/**
+ * A browser sends its certificate with the requests of every page, as it does cookies. So the certificate counts only
+ * for programs and for the broker's own pages, even if `allowedOrigins` lists the other page.
+ */
+function isFromOtherPage({ headers: { origin, host, 'sec-fetch-site': site } }: RequestHead): boolean {
+  if (origin !== undefined && origin !== `https://${host}`) return true
+  return site !== undefined && site !== 'same-origin' && site !== 'none'
 }
 
 /** Like `admit`, with the credentials of an HTTP request. */

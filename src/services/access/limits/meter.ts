@@ -68,7 +68,7 @@ export class Meter {
 
   /** Errors: 'rate-limited' if the bucket is empty. */
   check(rate: Rate): void {
-    const waitMs = this.#waitMs(rate)
+    const waitMs = this.waitMs(rate)
     if (waitMs > 0) throw this.#exceeded(rate, waitMs)
   }
 
@@ -98,13 +98,13 @@ export class Meter {
    * connection that floods cannot starve the caller's other ones.
    */
   payOff(rate: Rate, isWanted: () => boolean): Promise<void> | undefined {
-    const waitMs = this.#waitMs(rate)
+    const waitMs = this.waitMs(rate)
     return waitMs === 0 ? undefined : this.#pauseFor(waitMs, rate, isWanted)
   }
 
   /** Undefined if the bucket is above zero. Otherwise a promise that resolves when it is worth asking again. */
   pause(rate: Rate): Promise<void> | undefined {
-    const waitMs = this.#waitMs(rate)
+    const waitMs = this.waitMs(rate)
     if (waitMs === 0) return undefined
     this.#usage.countLimited(rate)
     return sleep(this.#usage.timers, Math.min(waitMs, PAUSE_MS_MAX))
@@ -146,14 +146,15 @@ export class Meter {
     for (
       let leftMs = waitMs;
       leftMs > 0 && isWanted();
-      leftMs = Math.min(leftMs - PAUSE_MS_MAX, this.#waitMs(rate))
+      leftMs = Math.min(leftMs - PAUSE_MS_MAX, this.waitMs(rate))
     ) {
       this.#usage.countLimited(rate)
       await sleep(this.#usage.timers, Math.min(leftMs, PAUSE_MS_MAX))
     }
   }
 
-  #waitMs(rate: Rate): number {
+  /** The time until the bucket is above zero. */
+  waitMs(rate: Rate): number {
     const { limits } = this.principal
     const perSecond = limits[rate]
     if (perSecond === undefined) return 0

@@ -17,6 +17,7 @@ interface Given {
   readonly config: {
     readonly public: { readonly host: string }
     readonly publicUrl?: string | undefined
+    readonly kafka: { readonly advertised?: string | undefined }
     readonly insecure: boolean
   }
   readonly secrets: ClusterSecrets
@@ -43,7 +44,10 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
       wallMs,
       clusterSecrets: () => secrets.all(),
       isLocal:
-        isLoopback(config.public.host) && (config.publicUrl === undefined || isLoopbackUrl(config.publicUrl)),
+        isLoopback(config.public.host) &&
+        [config.publicUrl, config.kafka.advertised && `http://${config.kafka.advertised}`].every(
+          (url) => url === undefined || isLoopbackUrl(url),
+        ),
       hasLostWrites: () => node.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     })

@@ -1,4 +1,4 @@
-import type { BrokerId } from '../../../base/ids.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PaxosState } from '../../../base/status.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
 import type { Topic, TopicQuery, TopicSpec } from '../../../base/topic.ts'
@@ -14,6 +14,8 @@ export interface Topics {
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
   /** The topic as this broker knows it, which may be an internal one. */
   known(name: string): Topic | undefined
+  /** Like `known`, for the topic that has this partition. */
+  ofGroup(group: GroupId): Topic | undefined
   /** Calls the listener with the topic now, and after each change of its settings or partition count. The result ends that. */
   watch(name: string, listener: (topic: Topic) => void): () => void
   list(query: TopicQuery): readonly Topic[]

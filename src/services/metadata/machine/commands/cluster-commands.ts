@@ -93,11 +93,31 @@ const registerBroker = defineCommand({
     const problem = registrationProblem(broker, tables)
     if (problem !== undefined) return rejectWith(problem)
     const known = tables.members.present(broker.id)
-    const member = { ...broker, membership: known?.membership ?? 'active', ...pendingStoreOf(known, tables) }
+    const kept = { membership: known?.membership ?? 'active', ...(known?.kafka && { kafka: known.kafka }) }
+    const member = { ...broker, ...kept, ...pendingStoreOf(known, tables) }
     if (known !== undefined && sameBroker(known, member)) return doneWith({})
     const applied = putMember(member, tables)
     countFounder(broker.id, tables)
     return applied
+  },
+})
+
+/** Apart from the registration, which must succeed before the cluster has this level. Without `address`, the broker has no such port. */
+const advertiseKafka = defineCommand({
+  kind: 'advertiseKafka',
+  level: 3,
+  effect: 'idempotent',
+  fields: {
+    broker: FIELD.broker,
+    address: z
+      .strictObject({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) })
+      .optional(),
+  },
+  apply({ broker, address }, tables) {
+    const known = tables.members.present(broker)
+    if (known === undefined) return rejectWith(unknownBroker(broker))
+    const { kafka: _former, ...member } = known
+    return putMember({ ...member, ...(address && { kafka: address }) }, tables)
   },
 })
 
@@ -140,6 +160,7 @@ export const CLUSTER_COMMANDS = [
   renameCluster,
   raiseLevel,
   registerBroker,
+  advertiseKafka,
   replaceStore,
   activateBroker,
 ]

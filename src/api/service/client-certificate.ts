@@ -1,29 +1,18 @@
 import type { X509Certificate } from 'node:crypto'
-
+import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 
-import { SUBJECT } from '../../../services/access/issuers.ts'
-import type { Statement } from '../../../services/access/statement.ts'
-import type { RequestHead } from './request.ts'
+import { SUBJECT } from '../../services/access/issuers.ts'
+import type { Statement } from '../../services/access/statement.ts'
 
 /** The certificate of a connection cannot change, because the listener refuses renegotiation. */
 const certificates = new WeakMap<TLSSocket, Statement | string | undefined>()
 
-/** What the client's certificate says, if it counts for this request. A string says why it is not valid. */
-export function clientCertificateOf(request: RequestHead): Statement | string | undefined {
-  const { socket } = request
-  if (!(socket instanceof TLSSocket) || isFromOtherPage(request)) return undefined
+/** What the client's certificate says. A string says why it is not valid. */
+export function certificateOf(socket: Socket): Statement | string | undefined {
+  if (!(socket instanceof TLSSocket)) return undefined
   if (!certificates.has(socket)) certificates.set(socket, read(socket))
   return certificates.get(socket)
-}
-
-/**
- * A browser sends its certificate with the requests of every page, as it does cookies. So the certificate counts only
- * for programs and for the broker's own pages, even if `allowedOrigins` lists the other page.
- */
-function isFromOtherPage({ headers: { origin, host, 'sec-fetch-site': site } }: RequestHead): boolean {
-  if (origin !== undefined && origin !== `https://${host}`) return true
-  return site !== undefined && site !== 'same-origin' && site !== 'none'
 }
 
 function read(socket: TLSSocket): Statement | string | undefined {

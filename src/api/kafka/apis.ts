@@ -1,0 +1,10 @@
+import { apiVersions } from './cluster/api-versions.ts'
+import { METADATA_APIS } from './cluster/metadata.ts'
+import type { KafkaApi } from './handler.ts'
+
+/** Every API that a broker serves. */
+// oxfmt-ignore
+export const KAFKA_APIS: readonly KafkaApi[] = [
+  apiVersions(() => KAFKA_APIS),
+  ...METADATA_APIS,
+]

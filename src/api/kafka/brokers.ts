@@ -1,0 +1,50 @@
+import type { KafkaCall } from './handler.ts'
+
+export interface KafkaNode {
+  readonly nodeId: number
+  readonly host: string
+  readonly port: number
+  readonly rack: string | null
+}
+
+/** The brokers that a client should use now. Any of them serves any request, so a leader or a coordinator is only a hint. */
+export class KafkaNodes {
+  readonly self: KafkaNode
+  /** The live brokers that have a Kafka port. It always has this one. */
+  readonly all: readonly KafkaNode[]
+  readonly #byId: ReadonlyMap<number, KafkaNode>
+  readonly #alive: ReadonlySet<number>
+
+  constructor({ caller, options }: Pick<KafkaCall, 'caller' | 'options'>) {
+    const { cluster } = caller.ports
+    const members = cluster.brokers()
+    const rackOf = (id: number): string | null => {
+      const domain = members.find((member) => member.id === id)?.failureDomain
+      return domain === undefined || domain === `broker-${id}` ? null : domain
+    }
+    this.self = { nodeId: cluster.broker, ...options.address(), rack: rackOf(cluster.broker) }
+    const alive = members.filter(({ state }) => state === 'alive')
+    const others = alive.flatMap(({ id, kafka }) =>
+      kafka === undefined || id === cluster.broker || options.isOnlyAddress
+        ? []
+        : [{ nodeId: id, ...kafka, rack: rackOf(id) }],
+    )
+    this.all = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
+    this.#byId = new Map(this.all.map((node) => [node.nodeId, node]))
+    this.#alive = new Set(alive.map(({ id }) => id))
+  }
+
+  isAlive(broker: number): boolean {
+    return this.#alive.has(broker)
+  }
+
+  /**
+   * Where a client should send the requests for a Paxos group: to its leader, or else to a replica, or else to the first broker.
+   * All brokers that see the same state choose the same one.
+   */
+  for(leader: number | undefined, replicas: readonly number[] = []): KafkaNode {
+    const id =
+      leader !== undefined && this.#byId.has(leader) ? leader : replicas.find((each) => this.#byId.has(each))
+    return id === undefined ? this.all[0]! : this.#byId.get(id)!
+  }
+}

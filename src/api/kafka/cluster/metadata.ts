@@ -1,0 +1,191 @@
+import { SynodError } from '../../../base/errors.ts'
+import { isInternalTopic, type Topic } from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import { findTopics, visibleTopics } from '../../service/topics.ts'
+import { KafkaNodes } from '../brokers.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
+import { NO_UUID } from '../wire/codec.ts'
+import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import type { Request, Response } from '../wire/messages.ts'
+import { authorizedOperations } from './operations.ts'
+
+type TopicEntry = NonNullable<Response<'Metadata'>['topics']>[number]
+
+/** Tools expect Kafka's own internal topic to exist. */
+const OFFSETS_TOPIC = '__consumer_offsets'
+const PARTITIONS_PER_PAGE_MAX = 2_000
+const BROKER_ENDPOINTS = 1
+
+/** Committed records are never truncated, so clients have nothing to validate, and the leader epoch stays 0. */
+function partitionsOf({ caller }: KafkaCall, nodes: KafkaNodes, topic: Topic) {
+  return topic.partitions.map(({ partition, replicas }) => ({
+    partitionIndex: partition,
+    leaderId: nodes.for(caller.ports.log.leaderOf(topic, partition), replicas).nodeId,
+    leaderEpoch: 0,
+    replicaNodes: replicas,
+    // Only the leader knows which replicas are in sync, and asking all leaders would be too slow here.
+    isrNodes: replicas.filter((id) => nodes.isAlive(id)),
+    offlineReplicas: replicas.filter((id) => !nodes.isAlive(id)),
+  }))
+}
+
+function headOf({ caller }: KafkaCall, topic: Topic, withOperations: boolean) {
+  return {
+    name: topic.name,
+    topicId: kafkaTopicId(caller, topic),
+    isInternal: isInternalTopic(topic.name),
+    topicAuthorizedOperations: withOperations
+      ? authorizedOperations(caller, 'topic', { topic: topic.name })
+      : undefined,
+  }
+}
+
+/** Producers wait for a topic only after some errors. */
+function topicFailure(call: KafkaCall, error: unknown): KafkaFailure {
+  const failure = call.failure(error)
+  if (failure.errorCode === KAFKA_ERROR.INVALID_REQUEST)
+    return { ...failure, errorCode: KAFKA_ERROR.INVALID_TOPIC_EXCEPTION }
+  const isPassing = [KAFKA_ERROR.REQUEST_TIMED_OUT, KAFKA_ERROR.TOPIC_ALREADY_EXISTS].some(
+    (code) => code === failure.errorCode,
+  )
+  return isPassing ? { ...failure, errorCode: KAFKA_ERROR.LEADER_NOT_AVAILABLE } : failure
+}
+
+async function askedTopics(
+  request: Request<'Metadata'>,
+  call: KafkaCall,
+): Promise<readonly (Topic | TopicEntry)[]> {
+  const { caller, options } = call
+  if (request.topics === null || (call.version === 0 && request.topics.length === 0))
+    return visibleTopics(caller)
+  const names = new Set<string>()
+  const entries: TopicEntry[] = []
+  for (const { name, topicId } of request.topics) {
+    if (topicId === NO_UUID) names.add(name ?? '')
+    else {
+      const found = topicOfKafkaId(caller, topicId)?.name
+      if (found !== undefined && permits(caller.principal.grants, 'see-topic', { topic: found }))
+        names.add(found)
+      else entries.push({ name: null, topicId, errorCode: KAFKA_ERROR.UNKNOWN_TOPIC_ID })
+    }
+  }
+  if (caller.ports.topics.known(OFFSETS_TOPIC) === undefined && names.delete(OFFSETS_TOPIC))
+    entries.push({ name: OFFSETS_TOPIC, isInternal: true })
+  const spec = {
+    partitions: options.partitions,
+    replicationFactor: undefined,
+    config: { partitioner: 'murmur2' },
+  } as const
+  const found = await findTopics(caller, names, request.allowAutoTopicCreation ? spec : undefined)
+  return [
+    ...[...found].map(([name, topic]) =>
+      topic instanceof Error ? { name, ...topicFailure(call, topic) } : topic,
+    ),
+    ...entries,
+  ]
+}
+
+const metadata = kafkaApi('Metadata', {
+  scope: 'topic',
+  async handle(request, call) {
+    const asked = await askedTopics(request, call)
+    const { caller } = call
+    const nodes = new KafkaNodes(call)
+    const topics = asked.map((topic) =>
+      'config' in topic
+        ? {
+            ...headOf(call, topic, request.includeTopicAuthorizedOperations),
+            partitions: partitionsOf(call, nodes, topic),
+          }
+        : topic,
+    )
+    caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0))
+    return { ...clusterOf(call, nodes, request), brokers: nodes.all, topics }
+  },
+  // A client takes a response without brokers for a broken one, and would never show the error.
+  reject: ({ topics }, failure, call) => ({
+    brokers: [new KafkaNodes(call).self],
+    topics: (topics ?? []).map(({ name, topicId }) => ({ name, topicId, ...failure })),
+  }),
+})
+
+function clusterOf(
+  { caller }: KafkaCall,
+  nodes: KafkaNodes,
+  request: { readonly includeClusterAuthorizedOperations: boolean },
+) {
+  const { cluster } = caller.ports
+  return {
+    clusterId: cluster.clusterId,
+    controllerId: nodes.for(cluster.controller()).nodeId,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+      ? authorizedOperations(caller, 'cluster')
+      : undefined,
+  }
+}
+
+const describeCluster = kafkaApi('DescribeCluster', {
+  scope: 'cluster',
+  handle(request, call) {
+    if (request.endpointType !== BROKER_ENDPOINTS)
+      throw new KafkaError(
+        'MISMATCHED_ENDPOINT_TYPE',
+        'Synod has no separate controllers. Use --bootstrap-server.',
+      )
+    const nodes = new KafkaNodes(call)
+    return {
+      ...clusterOf(call, nodes, request),
+      brokers: nodes.all.map((node) => ({ ...node, brokerId: node.nodeId })),
+    }
+  },
+  reject: (_request, failure) => failure,
+})
+
+/** Unlike Metadata, it asks the leaders which replicas are in sync, because operators read it. */
+const describeTopicPartitions = kafkaApi('DescribeTopicPartitions', {
+  scope: 'topic',
+  async handle({ topics, responsePartitionLimit, cursor }, call) {
+    const { caller } = call
+    const found =
+      topics.length === 0
+        ? new Map(visibleTopics(caller).map((topic) => [topic.name, topic]))
+        : await findTopics(caller, new Set(topics.map(({ name }) => name).sort()))
+    const nodes = new KafkaNodes(call)
+    const entries = []
+    let left = Math.max(1, Math.min(responsePartitionLimit, PARTITIONS_PER_PAGE_MAX))
+    for (const [name, topic] of found) {
+      if (cursor !== null && name < cursor.topicName) continue
+      if (topic instanceof Error) {
+        entries.push({ name, ...topicFailure(call, topic) })
+        continue
+      }
+      const first = name === cursor?.topicName ? Math.max(0, cursor.partitionIndex) : 0
+      if (left === 0) return { topics: entries, nextCursor: { topicName: name, partitionIndex: first } }
+      if (call.signal.aborted) throw new SynodError('draining', 'The connection is closing.')
+      const states = await caller.ports.topics.describe(topic)
+      const partitions = partitionsOf(call, nodes, topic)
+        .slice(first, first + left)
+        .map((entry) => {
+          const { leader, inSync = [] } = states[entry.partitionIndex] ?? {}
+          return {
+            ...entry,
+            ...(leader === undefined && { leaderId: -1 }),
+            isrNodes: inSync,
+            eligibleLeaderReplicas: [],
+            lastKnownElr: [],
+          }
+        })
+      caller.meter.payPartitions(topic.partitions.length)
+      entries.push({ ...headOf(call, topic, true), partitions })
+      left -= partitions.length
+      const partitionIndex = first + partitions.length
+      if (partitionIndex < topic.partitions.length)
+        return { topics: entries, nextCursor: { topicName: name, partitionIndex } }
+    }
+    return { topics: entries }
+  },
+  reject: ({ topics }, failure) => ({ topics: topics.map(({ name }) => ({ name, ...failure })) }),
+})
+
+export const METADATA_APIS = [metadata, describeCluster, describeTopicPartitions]

@@ -1,0 +1,40 @@
+import { permits, type Requirement, type Target } from '../../../services/access/requirements.ts'
+import type { Caller } from '../../service/caller.ts'
+
+/** The bits of Kafka's ACL operations. User interfaces hide what they lack. */
+const BIT = {
+  read: 3,
+  write: 4,
+  create: 5,
+  delete: 6,
+  alter: 7,
+  describe: 8,
+  describeConfigs: 10,
+  alterConfigs: 11,
+}
+
+const NEEDS = {
+  topic: {
+    read: 'read',
+    write: 'produce',
+    create: 'manage',
+    delete: 'manage',
+    alter: 'manage',
+    describe: 'see-topic',
+    describeConfigs: 'see-topic',
+    alterConfigs: 'manage',
+  },
+  cluster: { create: 'admin', alter: 'operate', describe: 'observe', describeConfigs: 'observe' },
+} satisfies Record<string, Partial<Record<keyof typeof BIT, Requirement>>>
+
+/** What the caller may do with a resource, for the fields named `authorizedOperations`. */
+export function authorizedOperations(
+  { principal }: Caller,
+  resource: keyof typeof NEEDS,
+  target: Target = {},
+): number {
+  let bits = 0
+  for (const [operation, requirement] of Object.entries(NEEDS[resource]))
+    if (permits(principal.grants, requirement, target)) bits |= 1 << BIT[operation as keyof typeof BIT]
+  return bits
+}

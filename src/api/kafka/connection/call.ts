@@ -1,0 +1,53 @@
+import { SynodError } from '../../../base/errors.ts'
+import { auditError } from '../../service/audit.ts'
+import { ClientGone, type Caller } from '../../service/caller.ts'
+import type { KafkaApi, KafkaCall, KafkaClient } from '../handler.ts'
+import type { KafkaOptions } from '../options.ts'
+import { KafkaError, kafkaFailureOf, type KafkaFailure } from '../wire/errors.ts'
+import type { FrameHead } from '../wire/messages.ts'
+
+/** One request can fail for each of its thousands of parts. */
+const REPORTED_ERRORS_MAX = 8
+
+/** What the requests of a connection share. */
+export type CallParts = Pick<KafkaCall, 'caller' | 'connection' | 'options' | 'signal'>
+
+export class RunningCall implements KafkaCall {
+  readonly caller: Caller
+  readonly connection: KafkaClient
+  readonly options: KafkaOptions
+  readonly signal: AbortSignal
+  readonly version: number
+  readonly clientId: string
+  readonly byteCount: number
+  readonly #api: KafkaApi
+  #errorCount = 0
+
+  constructor(parts: CallParts, api: KafkaApi, head: FrameHead, byteCount: number) {
+    this.caller = parts.caller
+    this.connection = parts.connection
+    this.options = parts.options
+    this.signal = parts.signal
+    this.version = head.version
+    this.clientId = head.clientId ?? ''
+    this.byteCount = byteCount
+    this.#api = api
+  }
+
+  readonly failure: KafkaCall['failure'] = (
+    error,
+    { scope = this.#api.scope, subject } = {},
+  ): KafkaFailure => {
+    const isExpected =
+      error instanceof SynodError || error instanceof KafkaError || error instanceof ClientGone
+    if (subject?.changes !== undefined || this.#errorCount++ < REPORTED_ERRORS_MAX) {
+      auditError(this.caller, error, subject)
+      if (!isExpected && error !== this.signal.reason)
+        this.options.log.error(
+          { error, api: this.#api.name, version: this.version },
+          'A Kafka request failed',
+        )
+    }
+    return kafkaFailureOf(error, scope)
+  }
+}

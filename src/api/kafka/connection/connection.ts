@@ -1,0 +1,335 @@
+import { setMaxListeners } from 'node:events'
+import type { Socket } from 'node:net'
+import { MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { disconnect } from '../../../base/listener/raw-socket.ts'
+import { plainAddress } from '../../../base/pools/holder.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import { auditError } from '../../service/audit.ts'
+import { Caller, ClientGone, newRequestId } from '../../service/caller.ts'
+import { chargeFailure, strangersTurn } from '../../service/gate.ts'
+import { ConnectionAccount } from '../../service/resources/connection-account.ts'
+import { draining, type ApiService } from '../../service/service.ts'
+import { apiKeysOf } from '../cluster/api-versions.ts'
+import type { KafkaApi, KafkaClient } from '../handler.ts'
+import type { KafkaOptions } from '../options.ts'
+import { WireReader } from '../wire/cursors.ts'
+import { KAFKA_ERROR } from '../wire/errors.ts'
+import { FrameSplitter } from '../wire/frame-splitter.ts'
+import { LAYOUTS } from '../wire/generated/layouts.ts'
+import { includesVersion } from '../wire/layout.ts'
+import { MessageCodec, readFrameHead, type FrameHead } from '../wire/messages.ts'
+import { RunningCall, type CallParts } from './call.ts'
+import { ConnectionIdentity } from './identity.ts'
+
+const LIMITS = {
+  known: { frameBytes: 32 * 1024 * 1024, elements: 65_536 },
+  stranger: { frameBytes: 64 * 1024, elements: 256 },
+}
+/** A further pipelined request starts only below these. TCP then slows the client down, which costs less than errors. */
+const RUNNING_MAX = 64
+const RUNNING_BYTES_MAX = 2 * 1024 * 1024
+/** Handling this many elements costs about as much as one request. */
+const ELEMENTS_PER_TURN = 64
+const NOT_HTTP =
+  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port is for Kafka clients. HTTP has another port.\n'
+
+export interface ConnectionParts {
+  readonly service: ApiService
+  readonly options: KafkaOptions
+  /** By key. */
+  readonly apis: ReadonlyMap<number, KafkaApi>
+  /** The client has broken the protocol, and is disconnected. */
+  onViolation(address: string, reason: string): void
+}
+
+interface Running {
+  readonly isPipelined: boolean
+  readonly byteCount: number
+  readonly claim: Claim
+  /** Undefined until the handler has finished. */
+  response: readonly Uint8Array[] | undefined
+}
+
+/** One Kafka client. It starts requests in their order, and sends their responses in that order. */
+export class KafkaConnection implements KafkaClient {
+  readonly #socket: Socket
+  readonly #parts: ConnectionParts
+  readonly #caller: Caller
+  readonly #identity: ConnectionIdentity
+  readonly #callParts: CallParts
+  readonly #unwanted = new AbortController()
+  readonly #input = new FrameSplitter()
+  readonly #inputClaim: Claim
+  readonly #running: Running[] = []
+  readonly #states = new Map<unknown, object>()
+  #runningBytes = 0
+  #isServing = false
+  /** No further request starts. */
+  #isClosing = false
+  #wake: (() => void) | undefined
+
+  constructor(socket: Socket, place: Claim, parts: ConnectionParts) {
+    this.#socket = socket
+    this.#parts = parts
+    const account = new ConnectionAccount(socket, parts.service.pools, place)
+    const address = plainAddress(socket.remoteAddress ?? '')
+    const arrival = {
+      requestId: newRequestId(),
+      path: 'kafka',
+      host: undefined,
+      address,
+      peer: address,
+      account,
+    }
+    const caller = (this.#caller = new Caller(parts.service, arrival))
+    this.#identity = new ConnectionIdentity(caller, socket, (error) => {
+      auditError(caller, error)
+      this.close()
+    })
+    this.#inputClaim = account.claim('bodies')
+    setMaxListeners(0, this.#unwanted.signal)
+    this.#callParts = { caller, connection: this, options: parts.options, signal: this.#unwanted.signal }
+    socket.on('data', (chunk: Buffer) => this.#onData(chunk))
+    socket.on('end', () => this.#onEnd())
+    socket.on('drain', () => this.#proceed())
+    socket.on('error', () => socket.destroy())
+    socket.on('timeout', () => this.#onIdle())
+    socket.once('close', () => this.#onClose())
+    socket.setTimeout(parts.options.strangerIdleMs).resume()
+  }
+
+  state<State extends object>(kind: new () => State): State {
+    if (!this.#states.has(kind)) this.#states.set(kind, new kind())
+    return this.#states.get(kind) as State
+  }
+
+  close(): void {
+    this.#isClosing = true
+    this.#unwanted.abort(new ClientGone('The connection is closed.'))
+    disconnect(this.#socket)
+  }
+
+  closeAfterResponse(): void {
+    this.#isClosing = true
+  }
+
+  authenticate(secret: string): Promise<void> {
+    return this.#identity.authenticate(secret)
+  }
+
+  /** Ends waits, finishes the running requests, and closes. */
+  drain(): void {
+    this.#isClosing = true
+    this.#unwanted.abort(draining())
+    this.#proceed()
+  }
+
+  #onData(chunk: Buffer): void {
+    if (this.#isClosing) return
+    this.#input.add(chunk)
+    this.#caller.account.grow(this.#inputClaim, chunk.length)
+    // One whole request may wait. Until then the socket is read, so that a long poll notices when its client leaves.
+    const isFull = this.#input.hasFrame || this.#input.byteCount > this.#limits.frameBytes
+    if (this.#isServing && isFull) this.#socket.pause()
+    this.#proceed()
+  }
+
+  #proceed(): void {
+    if (this.#isServing) return this.#wake?.()
+    this.#isServing = true
+    this.#serve().catch((error: unknown) => this.#fail(error))
+  }
+
+  /** Starts each request that has arrived. */
+  async #serve(): Promise<void> {
+    const input = this.#input
+    while (!this.#isClosing && input.nextLength !== undefined) {
+      let refusal: unknown
+      if (!this.#identity.isKnown) {
+        // The request before may be the one that logs in.
+        while (this.#running.length > 0) await this.#change()
+        if (!this.#identity.isKnown) refusal = await this.#meet()
+      }
+      if (!this.#isAllowed(input.nextLength) || !input.hasFrame) break
+      await this.#start(refusal)
+    }
+    this.#isServing = false
+    this.#socket.resume()
+    if ((this.#isClosing || this.#socket.readableEnded) && this.#running.length === 0)
+      this.#socket.destroySoon()
+  }
+
+  async #meet(): Promise<unknown> {
+    const refusal = await this.#identity.identify()
+    if (!this.#identity.isKnown) await strangersTurn(this.#parts.service, this.#caller)
+    return this.#identity.isKnown ? undefined : refusal
+  }
+
+  get #limits() {
+    return this.#identity.isKnown ? LIMITS.known : LIMITS.stranger
+  }
+
+  #isAllowed(length: number): boolean {
+    if (length <= this.#limits.frameBytes) return true
+    const start = Buffer.alloc(4)
+    start.writeUInt32BE(length)
+    if (!/^[A-Z]{3}[A-Z ]$/.test(start.toString('latin1')))
+      throw new MalformedBytesError(
+        `A request has ${length} bytes, and the limit is ${this.#limits.frameBytes}.`,
+      )
+    this.#socket.write(NOT_HTTP)
+    this.#isClosing = true
+    return false
+  }
+
+  async #start(refusal: unknown): Promise<void> {
+    const caller = this.#caller
+    const frame = this.#input.take()
+    if (!this.#input.hasFrame) this.#socket.resume()
+    const reader = new WireReader(frame, this.#limits.elements)
+    const head = readFrameHead(reader)
+    const api = this.#apiOf(head)
+    const isPipelined = api.isPipelined === true
+    while (!this.#isClosing && !this.#mayStart(isPipelined)) await this.#change()
+    const waiting = this.#throttle(api) ?? (isPipelined ? undefined : this.#turn(1))
+    if (waiting !== undefined) await waiting
+    if (this.#isClosing) return
+    const isKnownVersion = includesVersion(LAYOUTS[api.name].versions, head.version)
+    const request = isKnownVersion
+      ? MessageCodec.of(api.name, 'request', head.version).read(reader)
+      : undefined
+    if (reader.elementCount > ELEMENTS_PER_TURN) await this.#turn(reader.elementCount / ELEMENTS_PER_TURN)
+    if (this.#isClosing) return
+
+    // Work that has begun cannot be undone, so its bytes move to a claim that is never evicted.
+    const claim = this.#parts.service.pools.bodies.claim(caller.account.holder)
+    this.#inputClaim.give(frame.length + 4)
+    if (!claim.take(frame.length)) return this.close()
+    const running: Running = { isPipelined, byteCount: frame.length, claim, response: undefined }
+    this.#running.push(running)
+    this.#runningBytes += frame.length
+    if (request === undefined) return this.#finish(running, this.#newerApiVersions(head))
+    caller.operationId = api.name
+    caller.meter.pay('requestsPerSecond', 1)
+    const call = new RunningCall(this.#callParts, api, head, frame.length)
+    this.#respond(api, request, call, refusal)
+      .then((response) => {
+        const codec = MessageCodec.of(api.name, 'response', head.version)
+        this.#finish(running, response === undefined ? [] : codec.write(head, response))
+      })
+      .catch((error: unknown) => {
+        this.#fail(error)
+        this.#finish(running, [])
+      })
+  }
+
+  /** Kafka's protocol has no response to an unknown API or version, except for ApiVersions. */
+  #apiOf({ key, version }: FrameHead): KafkaApi {
+    const api = this.#parts.apis.get(key)
+    if (api === undefined) throw new MalformedBytesError(`The API with key ${key} is not supported.`)
+    if (api.name === 'ApiVersions' || includesVersion(LAYOUTS[api.name].versions, version)) return api
+    throw new MalformedBytesError(`Version ${version} of ${api.name} is not supported.`)
+  }
+
+  #newerApiVersions(head: FrameHead): Uint8Array[] {
+    const apiKeys = apiKeysOf([...this.#parts.apis.values()])
+    const response = { errorCode: KAFKA_ERROR.UNSUPPORTED_VERSION, apiKeys }
+    return MessageCodec.of('ApiVersions', 'response', 0).write(head, response)
+  }
+
+  #mayStart(isPipelined: boolean): boolean {
+    const running = this.#running
+    if (this.#socket.writableNeedDrain) return false
+    if (running.length === 0) return true
+    const hasRoom = running.length < RUNNING_MAX && this.#runningBytes < RUNNING_BYTES_MAX
+    return isPipelined && running[0]!.isPipelined && hasRoom
+  }
+
+  /** A caller above its limits gets no errors, as in Kafka. It waits. */
+  #throttle(api: KafkaApi): Promise<unknown> | undefined {
+    if (this.#throttleMs(api) === 0) return undefined
+    const { meter } = this.#caller
+    const isWanted = (): boolean => !this.#isClosing
+    return Promise.all([
+      meter.payOff('requestsPerSecond', isWanted),
+      api.rate && meter.payOff(api.rate, isWanted),
+    ])
+  }
+
+  #throttleMs({ rate }: KafkaApi): number {
+    const { meter } = this.#caller
+    return Math.max(meter.waitMs('requestsPerSecond'), rate === undefined ? 0 : meter.waitMs(rate))
+  }
+
+  #turn(cost: number): Promise<void> | undefined {
+    return this.#parts.service.requestTurns.enter(cost, this.#caller.account.turn)
+  }
+
+  async #respond(
+    api: KafkaApi,
+    request: Parameters<KafkaApi['handle']>[0],
+    call: RunningCall,
+    refusal: unknown,
+  ) {
+    let response: Awaited<ReturnType<KafkaApi['handle']>>
+    try {
+      if (refusal !== undefined && api.isPublic !== true) throw await chargeFailure(this.#caller, refusal)
+      response = await api.handle(request, call)
+    } catch (error) {
+      response = api.reject(request, call.failure(error), call)
+    }
+    const throttleTimeMs = Math.min(this.#throttleMs(api), this.#parts.options.idleMs)
+    return response && throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response
+  }
+
+  #finish(finished: Running, response: readonly Uint8Array[]): void {
+    const socket = this.#socket
+    finished.response = response
+    finished.claim.release()
+    socket.cork()
+    while (this.#running[0]?.response !== undefined) {
+      const running = this.#running.shift()!
+      this.#runningBytes -= running.byteCount
+      for (const chunk of socket.writable ? running.response! : []) {
+        socket.write(chunk)
+        this.#caller.account.wrote(chunk)
+      }
+    }
+    socket.uncork()
+    this.#proceed()
+  }
+
+  /** Resolves when a request has finished, or the socket has changed. */
+  #change(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve))
+  }
+
+  #fail(error: unknown): void {
+    if (error instanceof MalformedBytesError) this.#parts.onViolation(this.#caller.address, error.message)
+    else this.#parts.options.log.error({ error }, 'A Kafka connection failed')
+    this.close()
+  }
+
+  /** A client that sends with acks=0 may leave right after its last request, which must still be stored. */
+  #onEnd(): void {
+    this.#unwanted.abort(new ClientGone('The client has closed its connection.'))
+    this.#proceed()
+  }
+
+  #onIdle(): void {
+    const { idleMs } = this.#parts.options
+    const socket = this.#socket
+    if (this.#identity.isKnown && socket.timeout !== idleMs) socket.setTimeout(idleMs)
+    else if (this.#running.length > 0 && !socket.writableNeedDrain) socket.setTimeout(socket.timeout!)
+    else this.close()
+  }
+
+  #onClose(): void {
+    this.close()
+    this.#identity.close()
+    this.#inputClaim.release()
+    this.#caller.account.close()
+    for (const state of this.#states.values()) (state as { close?(): void }).close?.()
+    this.#wake?.()
+  }
+}

@@ -1,0 +1,76 @@
+import type { Socket } from 'node:net'
+import { Listener } from '../../base/listener/listener.ts'
+import type { Pool } from '../../base/pools/pool.ts'
+import type { ApiService } from '../service/service.ts'
+import { KAFKA_APIS } from './apis.ts'
+import { KafkaConnection, type ConnectionParts } from './connection/connection.ts'
+import { DEFAULT_KAFKA_OPTIONS, type KafkaOptions } from './options.ts'
+import { LAYOUTS } from './wire/generated/layouts.ts'
+
+export type KafkaSettings = Partial<KafkaOptions> & Pick<KafkaOptions, 'address' | 'log'>
+
+const KAFKA_LEVEL = 3
+/** Any caller can cause these lines. */
+const WARNING_PAUSE_MS = 10_000
+
+/** The broker's server for Kafka clients. It shares its pools, and its limit on connections, with the HTTP gateway. */
+export class KafkaGateway {
+  readonly #parts: ConnectionParts
+  readonly #listener: Listener
+  readonly #connections = new Set<KafkaConnection>()
+  #warnedAtMs = -Infinity
+
+  constructor(service: ApiService, connections: Pool, settings: KafkaSettings) {
+    const options = { ...DEFAULT_KAFKA_OPTIONS, ...settings }
+    this.#parts = {
+      service,
+      options,
+      apis: new Map(KAFKA_APIS.map((api) => [LAYOUTS[api.name].key, api])),
+      onViolation: (address, reason) => this.#warn({ address }, `A Kafka client was disconnected. ${reason}`),
+    }
+    this.#listener = new Listener({
+      serve: (socket) => this.#accept(socket),
+      connections,
+      front: options.tls && { tls: options.tls, refusePlaintext: ({ socket }) => socket.destroy() },
+      onError: (error) => options.log.error({ error }, 'The Kafka listener failed'),
+    })
+  }
+
+  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
+  async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
+    await this.#listener.listen(address)
+    return this.#listener.port
+  }
+
+  /** Waits up to `drainMs` for running requests, then closes all connections. */
+  async close(drainMs: number): Promise<void> {
+    const closed = this.#listener.close()
+    for (const connection of this.#connections) connection.drain()
+    const cutOff = setTimeout(() => this.#connections.forEach((connection) => connection.close()), drainMs)
+    await closed
+    clearTimeout(cutOff)
+  }
+
+  /** The protocol cannot say that a broker is not ready. A client that is disconnected tries another one. */
+  #accept(socket: Socket): void {
+    const { cluster } = this.#parts.service.ports
+    const level = cluster.featureLevel()
+    if (level === undefined || level < KAFKA_LEVEL) {
+      if (cluster.health().ready)
+        this.#warn(
+          {},
+          `Kafka clients need feature level ${KAFKA_LEVEL}. Start all brokers, and finish the upgrade.`,
+        )
+      return void socket.destroy()
+    }
+    const connection = new KafkaConnection(socket, this.#listener.placeOf(socket), this.#parts)
+    this.#connections.add(connection)
+    socket.once('close', () => this.#connections.delete(connection))
+  }
+
+  #warn(facts: Record<string, unknown>, sentence: string): void {
+    if (performance.now() - this.#warnedAtMs < WARNING_PAUSE_MS) return
+    this.#warnedAtMs = performance.now()
+    this.#parts.options.log.warn(facts, sentence)
+  }
+}

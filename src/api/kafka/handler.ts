@@ -1,0 +1,69 @@
+import type { Rate } from '../../services/access/limits/usage.ts'
+import type { AuditSubject } from '../service/audit.ts'
+import type { Caller } from '../service/caller.ts'
+import type { KafkaOptions } from './options.ts'
+import type { ErrorScope, KafkaFailure } from './wire/errors.ts'
+import type { ApiName, Request, Response } from './wire/messages.ts'
+
+/** What a handler may do with its connection. */
+export interface KafkaClient {
+  /** The connection's instance of a class, which is created on first use. Its `close`, if any, runs when the connection ends. */
+  state<State extends object>(kind: new () => State): State
+  /** Ends the connection at once, without further responses. */
+  close(): void
+  /** Ends the connection after the current response. */
+  closeAfterResponse(): void
+  /**
+   * Identifies the caller by a key, a token or a JWT. A caller that has credentials can only renew them.
+   * Errors: those of `admit` and `Caller.renew`.
+   */
+  authenticate(secret: string): Promise<void>
+}
+
+/** One request. */
+export interface KafkaCall {
+  /** The same for all requests of the connection. Its `operationId` names the API. */
+  readonly caller: Caller
+  readonly connection: KafkaClient
+  readonly options: KafkaOptions
+  readonly version: number
+  readonly clientId: string
+  /** The size of the request. */
+  readonly byteCount: number
+  /** Ends waits when the client leaves or the broker shuts down. Writes ignore it. It outlives the request, so remove listeners. */
+  readonly signal: AbortSignal
+  /** Converts an error for the response, and records it in the audit log. The defaults are the API's scope and the request. */
+  failure(
+    error: unknown,
+    more?: { readonly scope?: ErrorScope; readonly subject?: AuditSubject },
+  ): KafkaFailure
+}
+
+export interface KafkaHandler<Name extends ApiName> {
+  readonly scope: ErrorScope
+  /** It is served before the caller has any rights. */
+  readonly isPublic?: boolean
+  /**
+   * It starts as soon as the previous request has started, if that is of this kind too. `handle` is called in the order of the
+   * requests.
+   */
+  readonly isPipelined?: boolean
+  /** The request waits while the caller is above this limit. The handler pays for its bytes. */
+  readonly rate?: Rate
+  /** It must authorize the caller. Undefined sends no response. */
+  handle(
+    request: Request<Name>,
+    call: KafkaCall,
+  ): Response<Name> | undefined | Promise<Response<Name> | undefined>
+  /** The response if `handle` throws, or the caller has no rights at all. It must reveal nothing. */
+  reject(request: Request<Name>, failure: KafkaFailure, call: KafkaCall): Response<Name> | undefined
+}
+
+export interface KafkaApi extends KafkaHandler<ApiName> {
+  readonly name: ApiName
+}
+
+/** Defines the handler of all versions of an API. List it in apis.ts. */
+export function kafkaApi<Name extends ApiName>(name: Name, handler: KafkaHandler<Name>): KafkaApi {
+  return { name, ...handler } as unknown as KafkaApi
+}

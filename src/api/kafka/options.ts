@@ -1,0 +1,21 @@
+import type { ListenerTls } from '../../base/listener/tls-front.ts'
+import type { Logger } from '../../base/observability/logger.ts'
+import type { KafkaAddress } from '../../base/topic.ts'
+
+export const DEFAULT_KAFKA_OPTIONS = {
+  /** Clients learn of no other broker, and this one forwards their requests. */
+  isOnlyAddress: false,
+  /** For a topic that a Kafka client creates without naming a number. */
+  partitions: 1,
+  tls: undefined as ListenerTls | undefined,
+  /** A connection that moves no bytes and waits for no response is closed after this time, as in Kafka. */
+  idleMs: 600_000,
+  /** The same for a connection whose caller has no rights yet. */
+  strangerIdleMs: 30_000,
+}
+
+export interface KafkaOptions extends Readonly<typeof DEFAULT_KAFKA_OPTIONS> {
+  /** Where clients reach this broker. It is known only once the gateway listens. */
+  readonly address: () => KafkaAddress
+  readonly log: Pick<Logger, 'info' | 'warn' | 'error'>
+}

@@ -1,0 +1,39 @@
+/** Inclusive. */
+export type Versions = readonly [first: number, last: number]
+
+export type Primitive =
+  | 'bool'
+  | 'int8'
+  | 'int16'
+  | 'uint16'
+  | 'int32'
+  | 'int64'
+  | 'float64'
+  | 'uuid'
+  | 'string'
+  | 'bytes'
+
+/** A list of fields is a struct, and `of` makes an array. */
+export type FieldType = Primitive | readonly Field[] | { readonly of: FieldType }
+
+export type Field = readonly [
+  name: string,
+  type: FieldType,
+  firstVersion: number,
+  lastVersion: number,
+  more?: { readonly default?: unknown; readonly nullable?: Versions; readonly tag?: number },
+]
+
+/** One of Kafka's APIs, as https://kafka.apache.org/protocol describes it. */
+export interface ApiLayout {
+  readonly key: number
+  readonly versions: Versions
+  /** From this version on, lengths are varints, and each struct ends with tagged fields. */
+  readonly flexibleFrom: number
+  readonly request: readonly Field[]
+  readonly response: readonly Field[]
+}
+
+export function includesVersion([first, last]: Versions, version: number): boolean {
+  return first <= version && version <= last
+}

@@ -1,0 +1,91 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { structCodec, type WireCodec } from './codec.ts'
+import { WireWriter, type WireReader } from './cursors.ts'
+import { LAYOUTS } from './generated/layouts.ts'
+import type { Messages } from './generated/types.ts'
+
+export type ApiName = keyof Messages
+export type Side = 'request' | 'response'
+
+/** A message as it was read. An int64 is a number, a uuid has 32 hex digits, and bytes are a view into the frame. */
+export type Decoded<Name extends ApiName, Of extends Side> = Messages[Name][Of]
+
+/** A value to write. A field that is left out gets its default. Bytes may come in parts, and must not change afterwards. */
+export type Sparse<Value> = Value extends Buffer
+  ? Uint8Array | readonly Uint8Array[]
+  : Value extends readonly (infer Element)[]
+    ? readonly Sparse<Element>[]
+    : Value extends object
+      ? { readonly [Key in keyof Value]?: Sparse<Value[Key]> | undefined }
+      : Value
+
+export type Request<Name extends ApiName> = Decoded<Name, 'request'>
+export type Response<Name extends ApiName> = Sparse<Decoded<Name, 'response'>>
+
+export interface FrameHead {
+  readonly key: number
+  readonly version: number
+  readonly correlationId: number
+  readonly clientId: string | null
+}
+
+const PLAIN = { version: 0, isFlexible: false }
+const HEADS = {
+  request: structCodec(
+    [
+      ['key', 'int16', 0, 0],
+      ['version', 'int16', 0, 0],
+      ['correlationId', 'int32', 0, 0],
+      ['clientId', 'string', 0, 0, { nullable: [0, 0] }],
+    ],
+    PLAIN,
+  ),
+  response: structCodec([['correlationId', 'int32', 0, 0]], PLAIN),
+}
+const HEAD_TAGS = structCodec([], { version: 0, isFlexible: true })
+
+/** One version of a request or a response. */
+export class MessageCodec<Name extends ApiName, Of extends Side> {
+  static readonly #made = new Map<string, MessageCodec<ApiName, Side>>()
+  readonly body: WireCodec
+  readonly #side: Side
+  readonly #hasHeadTags: boolean
+
+  /** The version must be one that the layout has. */
+  static of<Name extends ApiName, Of extends Side>(name: Name, side: Of, version: number) {
+    const id = `${name} ${side} ${version}`
+    if (!this.#made.has(id)) this.#made.set(id, new MessageCodec(name, side, version))
+    return this.#made.get(id) as unknown as MessageCodec<Name, Of>
+  }
+
+  private constructor(name: Name, side: Of, version: number) {
+    const isFlexible = version >= LAYOUTS[name].flexibleFrom
+    this.body = structCodec(LAYOUTS[name][side], { version, isFlexible })
+    this.#side = side
+    // A client must be able to read this response before it knows any version.
+    this.#hasHeadTags = isFlexible && !(name === 'ApiVersions' && side === 'response')
+  }
+
+  /** Reads what follows the head. It ignores bytes after the message, because librdkafka sends some. */
+  read(reader: WireReader): Decoded<Name, Of> {
+    if (this.#hasHeadTags) HEAD_TAGS.read(reader)
+    return this.body.read(reader) as Decoded<Name, Of>
+  }
+
+  /** Returns the chunks of a whole frame, which begins with its length. */
+  write(head: Partial<FrameHead>, message: Sparse<Decoded<Name, Of>>): Uint8Array[] {
+    const writer = new WireWriter()
+    writer.room(4)
+    HEADS[this.#side].write(writer, head)
+    if (this.#hasHeadTags) HEAD_TAGS.write(writer, {})
+    this.body.write(writer, message)
+    const chunks = writer.end()
+    asBuffer(chunks[0]!).writeInt32BE(writer.length - 4)
+    return chunks
+  }
+}
+
+/** Reads the start of a request, after its length. */
+export function readFrameHead(reader: WireReader): FrameHead {
+  return HEADS.request.read(reader) as unknown as FrameHead
+}
