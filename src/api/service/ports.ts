@@ -1,6 +1,7 @@
 import type { Audit } from '../../services/access/audit/events.ts'
 import type { Access } from '../../services/access/port.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
+import type { KafkaGroups } from '../../services/groups/port/kafka.ts'
 import type { Cluster } from '../../services/insight/port/cluster.ts'
 import type { Statistics } from '../../services/insight/port/statistics.ts'
 import type { LatestValues } from '../../services/log/port/keys.ts'
@@ -20,6 +21,7 @@ export interface Ports {
   readonly cluster: Cluster
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
+  readonly kafkaGroups: KafkaGroups
   /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
   readonly statistics: Statistics

@@ -14,6 +14,7 @@ export const REQUIREMENTS = {
   'read-keys': [['read']],
   'produce-keys': [['produce']],
   manage: [['manage']],
+  join: [['join']],
   consume: [['read', 'join']],
   'create-group': [['read', 'join'], ['manage']],
   'see-group': [['read', 'join'], ['manage'], ['observe']],

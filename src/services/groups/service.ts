@@ -15,9 +15,12 @@ import { Coordinators } from './coordinator/coordinators.ts'
 import { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
 import { groupLister } from './group-list.ts'
+import { KafkaGroupCalls } from './kafka-groups.ts'
 import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
+import { PLACED_BY_NAME } from './placement.ts'
+import { KAFKA_GROUPS_LEVEL } from './port/kafka.ts'
 import { ShardRouter, unconfirmed } from './shard-router.ts'
 import { transactionAcks } from './transaction-acks.ts'
 
@@ -52,11 +55,13 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const host = { ...node, self: node.self.broker, log, topics, ends, idleMs }
     const coordinators = new Coordinators(shardTopic, node.registry, host)
     const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
-    const createShards = sharedRun(() =>
-      directory.internal(shardTopic).catch((error: unknown) => {
+    const createShards = sharedRun(async () => {
+      const settings = metadata.level >= KAFKA_GROUPS_LEVEL ? PLACED_BY_NAME : {}
+      await directory.internal(shardTopic, settings).catch((error: unknown) => {
         throw hasCode(error, 'outcome-unknown') ? unconfirmed(error) : error
-      }),
-    )
+      })
+    })
+    const kafkaGroups = new KafkaGroupCalls({ shards, host, router: node.router, createShards })
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
     const groups = Object.assign(new Administration(shards, host, createShards), {
@@ -77,8 +82,8 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       if (isAboutTopic && metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
     })
     return {
-      ports: { groups },
-      provides: { groups, coordinators, rewindGroups: groupRewinder(shards) },
+      ports: { groups, kafkaGroups },
+      provides: { groups, kafkaGroups, coordinators, rewindGroups: groupRewinder(shards) },
       stop() {
         followTopics.stop()
         deliveries.stop()

@@ -2,6 +2,7 @@ import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { ignoreExpected } from './errors.ts'
 import { Fetches } from './fetches.ts'
+import { ClassicRequests } from './kafka/classic-requests.ts'
 import { LagSamples } from './reports/lag-samples.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
@@ -20,6 +21,7 @@ export class Coordinator {
   readonly leadership: ShardLeadership
   readonly fetches: Fetches
   readonly members: MemberRequests
+  readonly classic: ClassicRequests
   readonly topicSync: TopicSync
   readonly lagSamples: LagSamples
 
@@ -27,6 +29,7 @@ export class Coordinator {
     this.leadership = leadership
     this.fetches = new Fetches(leadership)
     this.members = new MemberRequests(leadership)
+    this.classic = new ClassicRequests(leadership)
     this.topicSync = new TopicSync(leadership)
     this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()

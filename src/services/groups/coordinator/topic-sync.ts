@@ -15,12 +15,14 @@ export class TopicSync {
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     this.#alarm = leadership.alarm(() => void this.#sync())
+    const check = ({ topicId, partitions }: { topicId: string; partitions: number }) => {
+      if (leadership.host.topics.byId(topicId)?.partitions.length !== partitions) this.wake()
+    }
     // The topic may have changed while the command that created the group was on its way.
     leadership.events.on('applied', ({ commands }) => {
       for (const command of commands) {
-        if (command.kind !== 'create') continue
-        if (leadership.host.topics.byId(command.topicId)?.partitions.length !== command.partitions)
-          this.wake()
+        if (command.kind === 'create') check(command)
+        else if (command.kind === 'store') command.topics.forEach(check)
       }
     })
     this.wake()

@@ -1,5 +1,6 @@
 // Commands carry values from clients, and a command that throws would stop every replica of the shard at every restart.
 // So each replica checks the fields first. It does so by hand, because a schema library costs more than most commands.
+import { KAFKA_GROUP_LIMITS } from '../port/kafka.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
@@ -70,6 +71,21 @@ const runs =
   (value) =>
     list(run)(value) && (value as RecordRun[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
 
+const groupName = text(KAFKA_GROUP_LIMITS.nameBytes)
+const kafkaText = text(KAFKA_GROUP_LIMITS.textBytes)
+const int32 = integer(-(2 ** 31), 2 ** 31 - 1)
+const namedBytes = list(
+  (pair) => Array.isArray(pair) && kafkaText(pair[0]) && text(KAFKA_GROUP_LIMITS.memberBytes)(pair[1]),
+)
+const KAFKA_MEMBER = { member: kafkaText, instance: optional(kafkaText) }
+const KAFKA_CLAIM = { name: groupName, ...KAFKA_MEMBER, generation: int32 }
+const KAFKA_OFFSET = {
+  partition: natural,
+  offset: integer(-1, Number.MAX_SAFE_INTEGER),
+  metadata: optional(text(Infinity)),
+  leaderEpoch: optional(int32),
+}
+
 /** The type demands a check for every field. An invalid `group` simply matches no group. */
 export const COMMAND_SHAPES: {
   [C in ShardCommand as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check>
@@ -77,7 +93,7 @@ export const COMMAND_SHAPES: {
   create: {
     request,
     topicId: text(NAME_BYTES_MAX),
-    name: text(NAME_BYTES_MAX),
+    name: groupName,
     mode: optional(oneOf(...GROUP_MODES)),
     selection: optional(
       object({ keys: texts, keysBase64: texts, keyPrefixes: texts, filter: optional(selected) }),
@@ -146,6 +162,43 @@ export const COMMAND_SHAPES: {
     silent: optional(list(object({ ...CLAIM, endOffset: natural, isAlone: oneOf(true, false) }))),
     isShared: flag,
   },
+  store: {
+    ...KAFKA_CLAIM,
+    topics: list(
+      object({
+        topicId: text(NAME_BYTES_MAX),
+        partitions: partitionCount,
+        offsets: list(object(KAFKA_OFFSET)),
+      }),
+    ),
+    mayCreate: flag,
+  },
+  unstore: {
+    name: groupName,
+    topics: list(object({ topicId: text(NAME_BYTES_MAX), partitions: list(natural) })),
+  },
+  classicJoin: {
+    name: groupName,
+    ...KAFKA_MEMBER,
+    clientId: kafkaText,
+    clientHost: kafkaText,
+    sessionMs: integer(KAFKA_GROUP_LIMITS.sessionMsMin, KAFKA_GROUP_LIMITS.sessionMsMax),
+    rebalanceMs: natural,
+    protocolType: kafkaText,
+    protocols: (value) =>
+      namedBytes(value) && (value as unknown[]).length <= KAFKA_GROUP_LIMITS.protocolsPerMember,
+    topicIds: list(text(NAME_BYTES_MAX)),
+    isNew: flag,
+    mayCreate: flag,
+  },
+  classicSync: {
+    ...KAFKA_CLAIM,
+    protocolType: optional(kafkaText),
+    protocol: optional(kafkaText),
+    assignments: namedBytes,
+  },
+  classicLeave: { name: groupName, members: list(object(KAFKA_MEMBER)) },
+  deleteKafkaGroup: { name: groupName, groups: list(natural) },
 }
 
 export function isCommandKind(kind: string): boolean {

@@ -5,6 +5,7 @@ import type { WriteRefusal } from '../../log/port/participation.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../port/status.ts'
+import type { KafkaCommand, KafkaResults } from './kafka/commands.ts'
 
 /** Consecutive records of one partition. */
 export type RecordRun = readonly [partition: number, first: number, count: number]
@@ -200,6 +201,7 @@ export type ShardCommand =
   | RecoverCommand
   | { readonly kind: 'deleteTopic'; readonly topicId: string }
   | TickCommand
+  | KafkaCommand
 
 export type WhyEmpty = NonNullable<Fetched['why']>
 
@@ -220,7 +222,7 @@ export interface Lease {
 
 type Empty = Record<never, never>
 
-export interface Results {
+export interface Results extends KafkaResults {
   create: { readonly group: GroupInfo; readonly created: boolean }
   alter: AlteredGroup
   delete: Empty

@@ -184,6 +184,7 @@ function holderName({ member, instance }: MemberInstance): string {
  */
 function rebalance(group: ConsumerGroup, partitions: OrderedPartitions, releaseBy: number): void {
   const shares = sharesOf(group)
+  if (partitions.isKafkas(group)) for (const share of shares) share.quota = 0
   for (const { member, quota } of shares) {
     // A release that was requested earlier may already be on its way, so those partitions go first.
     const owned = [...member.partitions].sort(

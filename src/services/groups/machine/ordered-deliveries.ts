@@ -27,7 +27,7 @@ export class OrderedDeliveries {
   }
 
   availability(group: ConsumerGroup, logs: readonly LogRange[], at: number): Availability {
-    if (group.members.size > 0) return unavailable('owned-by-members')
+    if (this.#hasMembers(group)) return unavailable('owned-by-members')
     const counts = logs.map((log) => this.leasableCount(group, log, at)).filter((count) => count > 0)
     if (counts.length === 0) return unavailable('no-records')
     return available(
@@ -37,7 +37,7 @@ export class OrderedDeliveries {
   }
 
   leasableCount(group: ConsumerGroup, log: LogRange, at: number): number {
-    if (group.members.size > 0) return 0
+    if (this.#hasMembers(group)) return 0
     const partition = group.partitions[log.partition]
     const isReady =
       partition === undefined || (this.#partitions.isFree(partition) && (partition.retryAt ?? 0) <= at)
@@ -107,6 +107,10 @@ export class OrderedDeliveries {
     this.#partitions.free(partition)
   }
 
+  #hasMembers(group: ConsumerGroup): boolean {
+    return group.members.size > 0 || this.#partitions.isKafkas(group)
+  }
+
   /** Returns false if the outcome does not count. */
   #settleRecord(
     partition: GroupPartition,
@@ -164,7 +168,7 @@ export class OrderedDeliveries {
     const partition = partitionOf(delivery)
     if (partition.next >= partition.leaseEnd) this.#partitions.free(partition)
     // Members have priority, so they wait for one lease at most.
-    else if (extend && delivery.group.members.size === 0) return this.#state.extend(delivery)
+    else if (extend && !this.#hasMembers(delivery.group)) return this.#state.extend(delivery)
     return undefined
   }
 }

@@ -23,13 +23,18 @@ export class OrderedPartitions {
     this.#state = state
   }
 
-  isFree({ owner, releaseBy, fence, stagedCount }: GroupPartition): boolean {
-    return (
-      stagedCount === 0 &&
-      owner === undefined &&
-      releaseBy === undefined &&
-      !this.#state.deliveries.has(fence)
-    )
+  isFree(partition: GroupPartition): boolean {
+    return partition.stagedCount === 0 && this.isUnheld(partition) && !this.isKafkas(partition.group)
+  }
+
+  /** Whether members of Kafka's classic protocol hold all partitions of the group. */
+  isKafkas(group: ConsumerGroup): boolean {
+    return this.#state.kafka.holds(group)
+  }
+
+  /** Whether no member of the ordered group, and no delivery, may be working on the partition. */
+  isUnheld({ owner, releaseBy, fence }: GroupPartition): boolean {
+    return owner === undefined && releaseBy === undefined && !this.#state.deliveries.has(fence)
   }
 
   /** From now on, commands with the previous fence have no effect. */
@@ -152,14 +157,18 @@ export class OrderedPartitions {
   }
 
   seek(partition: GroupPartition, offset: number): void {
-    const delivery = this.#state.deliveries.get(partition.fence)
-    if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
-    this.#state.closeRecords(partition, (parked) => parked >= offset)
-    this.raiseFence(partition, 'seek')
-    partition.seekFence = partition.fence
-    partition.isolateBelow = undefined
-    this.#moveTo(partition, offset)
+    this.#restartAt(partition, offset)
     this.skipTo(partition, partition.start)
+  }
+
+  /** Sets the position for a Kafka consumer. To all other workers, a move back is a seek, like any move of their partition. */
+  store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
+    const { next, isUnset } = partition
+    if (!isByOwner && (offset < next || !this.isUnheld(partition))) this.#restartAt(partition, offset)
+    else if (offset >= next && !isUnset) partition.group.counters.done += offset - next
+    this.#moveTo(partition, offset)
+    // The next look at the log then counts the trimmed records as lost.
+    partition.start = Math.min(partition.start, offset)
   }
 
   /** Moves the position to the end of a gap, unless a delivery holds the record that was there. */
@@ -171,7 +180,7 @@ export class OrderedPartitions {
   passGap(partition: GroupPartition, end: number): void {
     if (end <= partition.next) return
     partition.group.counters.skipped += end - partition.next
-    this.#moveTo(partition, end)
+    this.#passTo(partition, end)
   }
 
   /** A holder may have read the trimmed records already, so they count as lost only when the partition is free. */
@@ -182,8 +191,8 @@ export class OrderedPartitions {
   /** Counts the records from the position up to `logStart` as lost. */
   skipTo(partition: GroupPartition, logStart: number): void {
     if (logStart <= partition.next) return
-    this.#state.countLost(partition.group, logStart - partition.next)
-    this.#moveTo(partition, logStart)
+    if (!partition.isUnset) this.#state.countLost(partition.group, logStart - partition.next)
+    this.#passTo(partition, logStart)
   }
 
   deadlinePassed(partition: GroupPartition): void {
@@ -211,7 +220,24 @@ export class OrderedPartitions {
     if (group.members.size > 0) this.unbalanced.add(group)
   }
 
+  #restartAt(partition: GroupPartition, offset: number): void {
+    const delivery = this.#state.deliveries.get(partition.fence)
+    if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
+    this.#state.closeRecords(partition, (parked) => parked >= offset)
+    this.raiseFence(partition, 'seek')
+    partition.seekFence = partition.fence
+    partition.isolateBelow = undefined
+    this.#moveTo(partition, offset)
+  }
+
   #moveTo(partition: GroupPartition, next: number): void {
+    partition.isUnset = undefined
+    this.#state.annotate(partition, undefined, undefined)
+    this.#passTo(partition, next)
+  }
+
+  /** Nobody has chosen this position, so what a Kafka consumer has stored with the former one still applies. */
+  #passTo(partition: GroupPartition, next: number): void {
     if (partition.retryAt !== undefined) this.#state.reassigned.add(partition.group)
     partition.next = next
     partition.attempts = 0

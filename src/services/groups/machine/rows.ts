@@ -3,6 +3,13 @@ import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { defaultGroupConfig, groupSettings } from '../port/settings.ts'
+import {
+  KAFKA_ROW_FIELDS,
+  newKafkaGroup,
+  type ClassicMember,
+  type KafkaEntity,
+  type KafkaGroup,
+} from './kafka/state.ts'
 import type { OpenRecord } from './open-records.ts'
 import { CHUNK_OFFSETS, FIRST_LEVEL, type ShardState } from './shard-state.ts'
 import {
@@ -26,6 +33,8 @@ const PREFIX = {
   delivery: 'd',
   chunk: 'r',
   backlog: 'b',
+  kafkaGroup: 'k',
+  classicMember: 'c',
 } as const
 
 /** The order is stored on disk: add fields only at the end. */
@@ -37,12 +46,14 @@ export const ROW_FIELDS = {
     'selection'] satisfies (keyof ConsumerGroup)[],
   member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
-    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof GroupPartition)[],
+    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence', 'isUnset', 'metadata',
+    'leaderEpoch'] satisfies (keyof GroupPartition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
     'worker', 'taken'] satisfies (keyof Delivery)[],
   backlog: ['partition', 'key', 'from', 'count', 'wasCut', 'last', 'wasTrimmed'] satisfies (keyof Backlog)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],
+  ...KAFKA_ROW_FIELDS,
 }
 
 type Values = readonly unknown[]
@@ -81,8 +92,11 @@ export class ShardRows {
       rows.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
     // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
-    const latest = new Map<string, Entity | false>()
-    state.dirty.forEach((exists, entity) => latest.set(keyOf(entity), exists && entity))
+    const latest = new Map<string, Entity | KafkaEntity | false>()
+    const note = (exists: boolean, entity: Entity | KafkaEntity) =>
+      latest.set(keyOf(entity), exists && entity)
+    state.dirty.forEach(note)
+    state.kafka.dirty.forEach(note)
     for (const [key, entity] of latest)
       rows.push(row(key, entity ? pack(entity, ROW_FIELDS[entity.kind]) : undefined))
     for (const [partition, chunks] of state.dirtyChunks)
@@ -100,7 +114,7 @@ export class ShardRows {
     if (state.now > 0 || state.serial > 0 || state.level > FIRST_LEVEL)
       head.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones.length > 0) head.push(row(PREFIX.tombstones, state.tombstones))
-    const entities: [Entity, Values][] = []
+    const entities: [Entity | KafkaEntity, Values][] = []
     const open: [GroupPartition, Records][] = []
     for (const group of sortedById(state.groups)) {
       for (const entity of [
@@ -116,6 +130,9 @@ export class ShardRows {
       for (const partition of group.partitions)
         if (partition.records !== undefined) open.push([partition, new Map(partition.records.byOffset)])
     }
+    for (const group of sortedById(state.kafka.groups))
+      for (const entity of [group, ...sortedById(group.members)])
+        entities.push([entity, pack(entity, ROW_FIELDS[entity.kind])])
     return {
       *[Symbol.iterator]() {
         yield* head
@@ -129,7 +146,8 @@ export class ShardRows {
   }
 }
 
-function markClean({ dirty, dirtyChunks, now, serial, level, tombstones }: ShardState) {
+function markClean({ dirty, dirtyChunks, kafka, now, serial, level, tombstones }: ShardState) {
+  if (kafka.dirty.size > 0) kafka.dirty.clear()
   dirty.clear()
   dirtyChunks.clear()
   return { now, serial, level, tombstones }
@@ -139,8 +157,8 @@ function lastOfEachKey(rows: readonly Row[]): Row[] {
   return [...new Map(rows.map((each) => [asBuffer(each.key).toString(), each])).values()]
 }
 
-function keyOf(entity: Entity): string {
-  if (entity.kind === 'group') return `${PREFIX.group}${entity.id}`
+function keyOf(entity: Entity | KafkaEntity): string {
+  if (entity.kind === 'group' || entity.kind === 'kafkaGroup') return `${PREFIX[entity.kind]}${entity.id}`
   if (entity.kind === 'backlog')
     return `${PREFIX.backlog}${entity.group.id}/${entity.partition}/${entity.key}`
   return `${PREFIX[entity.kind]}${entity.group.id}/${entity.kind === 'partition' ? entity.index : entity.id}`
@@ -216,6 +234,7 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
         group.partitions[index]!,
         unpack<GroupPartition>(values, ROW_FIELDS.partition),
       )
+      state.kafka.totals.bytes += partition.metadata?.length ?? 0
       if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
       return state.save(partition)
     }
@@ -237,6 +256,16 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
           state.setRecord(group.partitions[index]!, first + step, record)
       }
       return
+    case PREFIX.kafkaGroup: {
+      const fields = unpack<KafkaGroup>(values, ROW_FIELDS.kafkaGroup.slice(0, values.length))
+      return state.kafka.addGroup(Object.assign(newKafkaGroup(fields.id, fields.name), fields))
+    }
+    case PREFIX.classicMember:
+      return state.kafka.addMember({
+        ...unpack<ClassicMember>(values, ROW_FIELDS.classicMember),
+        kind: 'classicMember',
+        group: state.kafka.byId.get(groupId)!,
+      })
     default:
       throw unknownFeature(`the consumer group row '${prefix}'`)
   }

@@ -21,6 +21,9 @@ import {
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { ConsumerGroupAdmin } from './group-admin.ts'
+import { isKafkaCommand } from './kafka/commands.ts'
+import { KafkaMachine } from './kafka/kafka-machine.ts'
+import type { KafkaEntity, KafkaState } from './kafka/state.ts'
 import { KeyBacklogs } from './key-backlogs.ts'
 import { GroupMembership } from './membership.ts'
 import { OrderedDeliveries } from './ordered-deliveries.ts'
@@ -46,12 +49,12 @@ export interface AppliedEntry {
   readonly changed: ReadonlySet<ConsumerGroup>
   /** Those of them whose members may see something new, apart from positions. */
   readonly reassigned: ReadonlySet<ConsumerGroup>
+  /** The Kafka groups and members that changed, including deleted and replaced ones. */
+  readonly kafkaChanged?: ReadonlySet<KafkaEntity> | undefined
 }
 
 const NO_COMMANDS: AppliedEntry = { commands: [], results: [], changed: new Set(), reassigned: new Set() }
 const COMMANDS_OF_CONSUMERS = new Set<ShardCommand['kind']>(['lease', 'settle', 'join', 'commit', 'stage'])
-/** A finer `usedAtMs` would rewrite the group's row with every entry. */
-const USED_AT_STEP_MS = 1_000
 
 function assemble(stored: readonly Row[]) {
   const state = new ShardState()
@@ -63,13 +66,15 @@ function assemble(stored: readonly Row[]) {
     state,
     stored.filter((row) => !isStagingRow(row)),
   )
+  const admin = new ConsumerGroupAdmin(state, { queue, ordered: partitions })
   return {
     state,
     partitions,
     backlogs,
     rows,
     staging: new Staging(state, partitions, { queue, ordered }, stored),
-    admin: new ConsumerGroupAdmin(state, { queue, ordered: partitions }),
+    admin,
+    kafka: new KafkaMachine(state, admin, partitions),
     actions: new RecordActions(state, queue, partitions),
     membership: new GroupMembership(state, partitions),
     leases: { queue: new QueueLeases(state, backlogs), ordered },
@@ -93,7 +98,13 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
 
   /** The shard time at which a `tick` will change something. Retries in a queue need none: see `availability`. */
   get nextDeadline(): number | undefined {
-    return this.#parts.state.deadlines.firstMs
+    const { deadlines, kafka } = this.#parts.state
+    const firstAt = Math.min(deadlines.firstMs ?? Infinity, kafka.deadlines.firstMs ?? Infinity)
+    return firstAt === Infinity ? undefined : firstAt
+  }
+
+  get kafka(): Pick<KafkaState, 'groups' | 'holds'> {
+    return this.#parts.state.kafka
   }
 
   /** The partitions of all groups together. */
@@ -106,7 +117,12 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   find(topicId: string, name: string): ConsumerGroup | undefined {
-    return this.#parts.state.topics.get(topicId)?.get(name)
+    return this.#parts.state.find(topicId, name)
+  }
+
+  /** The groups of all topics with this name, oldest first. */
+  named(name: string): ConsumerGroup[] {
+    return [...(this.#parts.state.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
   }
 
   delivery(group: ConsumerGroup, id: number): Delivery | undefined {
@@ -167,11 +183,13 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     const { state } = this.#parts
     state.changed = new Set()
     state.reassigned = new Set()
+    state.kafka.changed = undefined
     state.now = Math.max(state.now, at)
     state.wallMs = wallMs
     this.#expire()
     const results = commands.map((command) => checkCommand(command) ?? this.#execute(command))
-    return { commands, results, changed: state.changed, reassigned: state.reassigned }
+    const { changed, reassigned, kafka } = state
+    return { commands, results, changed, reassigned, kafkaChanged: kafka.changed }
   }
 
   takeRows(): readonly Row[] {
@@ -194,17 +212,19 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   #expire(): void {
-    const { state, deliveries, partitions, membership } = this.#parts
+    const { state, deliveries, partitions, membership, kafka } = this.#parts
     for (const due of state.deadlines.takeDue(state.now)) {
       if (due.kind === 'delivery') deliveries[due.group.mode].expire(due)
       else if (due.group.mode === 'queue') deliveries.queue.finishSeek(due)
       else partitions.deadlinePassed(due)
     }
+    if (state.kafka.deadlines.size > 0)
+      for (const group of state.kafka.deadlines.takeDue(state.now)) kafka.deadlinePassed(group)
     membership.rebalancePending()
   }
 
   #execute(command: ShardCommand): ResultOf {
-    const { state, admin, membership } = this.#parts
+    const { state, admin, membership, kafka } = this.#parts
     if (command.kind === 'tick') return this.#tick(command)
     if (command.kind === 'create') return admin.create(command)
     if (command.kind === 'deleteTopic') {
@@ -221,15 +241,16 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       membership.rebalancePending()
       return {}
     }
+    if (isKafkaCommand(command)) {
+      const result = kafka.execute(command)
+      membership.rebalancePending()
+      return result
+    }
     const group = state.groups.get(command.group)
     if (group === undefined) return { error: 'group-not-found', detail: 'The group was deleted.' }
     const result = this.#executeIn(group, command)
     membership.rebalancePending()
-    const isUse = COMMANDS_OF_CONSUMERS.has(command.kind) && !isRefusal(result)
-    if (isUse && Math.abs(state.wallMs - group.usedAtMs) >= USED_AT_STEP_MS) {
-      group.usedAtMs = state.wallMs
-      state.save(group)
-    }
+    if (COMMANDS_OF_CONSUMERS.has(command.kind) && !isRefusal(result)) state.markUsed(group)
     return result
   }
 
@@ -260,8 +281,12 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
         return membership.leave(group, command)
       case 'commit':
         return membership.commit(group, command)
-      case 'alter':
-        return admin.alter(group, command)
+      case 'alter': {
+        const { revision } = group
+        const result = admin.alter(group, command)
+        if (group.revision > revision && command.seek?.length) this.#parts.kafka.sought(group)
+        return result
+      }
       case 'delete':
         return admin.delete(group, command)
       case 'unpark':

@@ -1,6 +1,7 @@
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
 import { GROUP_LIMITS, GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { RecordRun, WorkerReport } from './commands.ts'
+import { KafkaState } from './kafka/state.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
 import { leaseEndAt } from './policy.ts'
 import {
@@ -23,6 +24,9 @@ export const FIRST_LEVEL = 2
 const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
 const OPEN_OF_SMALL_GROUP = 100
 
+/** A finer `usedAtMs` would rewrite the group's row with every entry. */
+const USED_AT_STEP_MS = 1_000
+
 /** Replicas must handle equal deadlines in the same order, however their heaps were built. */
 function compareTimed(a: Delivery | GroupPartition, b: Delivery | GroupPartition): number {
   if (a.kind === 'delivery') return b.kind === 'delivery' ? a.id - b.id : -1
@@ -44,6 +48,9 @@ export class ShardState {
   readonly groups = new Map<number, ConsumerGroup>()
   /** By topic id and name. */
   readonly topics = new Map<string, Map<string, ConsumerGroup>>()
+  /** The groups of all topics, by name. */
+  readonly named = new Map<string, Set<ConsumerGroup>>()
+  readonly kafka = new KafkaState()
   readonly deliveries = new Map<number, Delivery>()
   /** What each open transaction acknowledges, by delivery or fence. Such a delivery does not expire. */
   readonly staged = new Map<number, readonly (readonly RecordRun[])[]>()
@@ -68,7 +75,12 @@ export class ShardState {
     else this.deadlines.set(entity, dueAt)
   }
 
+  find(topicId: string, name: string): ConsumerGroup | undefined {
+    return this.topics.get(topicId)?.get(name)
+  }
+
   addGroup(group: ConsumerGroup): void {
+    this.named.set(group.name, (this.named.get(group.name) ?? new Set<ConsumerGroup>()).add(group))
     this.groups.set(group.id, group)
     const named = this.topics.get(group.topicId) ?? new Map<string, ConsumerGroup>()
     this.topics.set(group.topicId, named.set(group.name, group))
@@ -81,6 +93,7 @@ export class ShardState {
     for (const partition of group.partitions) {
       this.#clearRecords(partition)
       for (const backlog of partition.backlogs?.values() ?? []) this.removeBacklog(backlog)
+      this.annotate(partition, undefined, undefined)
       this.deadlines.delete(partition)
       this.#markDirty(partition, false)
     }
@@ -89,6 +102,9 @@ export class ShardState {
     const named = this.topics.get(group.topicId)!
     named.delete(group.name)
     if (named.size === 0) this.topics.delete(group.topicId)
+    this.named.get(group.name)!.delete(group)
+    if (this.named.get(group.name)!.size === 0) this.named.delete(group.name)
+    this.kafka.removeIfUnused(group.name, this.named)
     group.isDeleted = true
     this.#markDirty(group, false)
     this.reassigned.add(group)
@@ -235,6 +251,20 @@ export class ShardState {
     const ownRoom = Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
     const sharedRoom = Math.ceil(config.openMax * 0.9) - group.open
     return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
+  }
+
+  /** The caller saves the partition. */
+  annotate(partition: GroupPartition, metadata: string | undefined, leaderEpoch: number | undefined): void {
+    this.kafka.totals.bytes += (metadata?.length ?? 0) - (partition.metadata?.length ?? 0)
+    partition.metadata = metadata
+    partition.leaderEpoch = leaderEpoch
+  }
+
+  /** A worker has used the group. */
+  markUsed(group: ConsumerGroup): void {
+    if (Math.abs(this.wallMs - group.usedAtMs) < USED_AT_STEP_MS) return
+    group.usedAtMs = this.wallMs
+    this.save(group)
   }
 
   countLost(group: ConsumerGroup, count: number): void {

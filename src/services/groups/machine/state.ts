@@ -89,6 +89,11 @@ export interface GroupPartition {
   silence: Silence | undefined
   /** How many open transactions will move the position. It is derived from their rows. */
   stagedCount: number
+  /** Kafka's consumers have stored no offset, so they decide where to begin. Other workers begin at `next`. */
+  isUnset: true | undefined
+  /** What a Kafka consumer has stored with the position. Only `ShardState.annotate` changes them. */
+  metadata: string | undefined
+  leaderEpoch: number | undefined
 }
 
 /** The records of one key between `from` and the partition's `next`, none of which is open yet. See key-backlogs.ts. */
@@ -205,6 +210,9 @@ export function newPartition(group: ConsumerGroup, index: number): GroupPartitio
     reason: undefined,
     retryAt: undefined,
     silence: undefined,
+    isUnset: undefined,
+    metadata: undefined,
+    leaderEpoch: undefined,
     stagedCount: 0,
   }
 }

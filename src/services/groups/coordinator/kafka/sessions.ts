@@ -1,0 +1,83 @@
+import type { ClassicMember } from '../../machine/kafka/state.ts'
+import { ignoreExpected } from '../errors.ts'
+import type { ShardLeadership } from '../leadership.ts'
+import type { Alarm } from '../../../../replication/shards/shard-time.ts'
+
+/** A failed removal is repeated after this time. */
+const RETRY_MS = 250
+
+interface Session {
+  readonly alarm: Alarm
+  member: ClassicMember
+  /** In the coordinator's `ranMs`. */
+  heardAtMs: number
+  /** Final, because a proposal that timed out can still be chosen. */
+  isExpiring: boolean
+}
+
+/**
+ * When the coordinator last heard from each member of the classic protocol. It removes those whose session has ended. A new
+ * coordinator gives every member a whole session, so a failover causes no rebalance.
+ */
+export class ClassicSessions {
+  readonly #leadership: ShardLeadership
+  /** By the member's serial number. */
+  readonly #sessions = new Map<number, Session>()
+
+  constructor(leadership: ShardLeadership) {
+    this.#leadership = leadership
+    for (const group of leadership.machine.kafka.groups.values())
+      for (const member of group.members.values()) this.#track(member)
+    leadership.events.on('applied', ({ kafkaChanged }) => {
+      for (const entity of kafkaChanged ?? []) if (entity.kind === 'classicMember') this.#track(entity)
+    })
+  }
+
+  /** Returns false if it is too late. */
+  hear({ id }: ClassicMember): boolean {
+    const session = this.#sessions.get(id)
+    if (session === undefined || session.isExpiring) return false
+    session.heardAtMs = this.#leadership.time.ranMs()
+    return true
+  }
+
+  heardMs({ id }: ClassicMember): number {
+    const ranMs = this.#leadership.time.ranMs()
+    return Math.floor(ranMs - (this.#sessions.get(id)?.heardAtMs ?? ranMs))
+  }
+
+  /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
+  #track(member: ClassicMember): void {
+    const { id, group } = member
+    const current = group.members.get(member.member)
+    const known = this.#sessions.get(id)
+    if (current === undefined && known?.member.member === member.member) {
+      known.alarm.clear()
+      this.#sessions.delete(id)
+    }
+    if (current !== member) return
+    if (known?.member.member === member.member) {
+      const isShortened = member.sessionMs < known.member.sessionMs
+      known.member = member
+      if (isShortened) known.alarm.setIn(member.sessionMs)
+      return
+    }
+    known?.alarm.clear()
+    const alarm = this.#leadership.alarm(() => this.#check(session))
+    const session = { alarm, member, heardAtMs: this.#leadership.time.ranMs(), isExpiring: false }
+    this.#sessions.set(id, session)
+    alarm.setIn(member.sessionMs)
+  }
+
+  #check(session: Session): void {
+    const { member, sessionMs, group, id } = session.member
+    const leftMs = session.heardAtMs + sessionMs - this.#leadership.time.ranMs()
+    if (leftMs > 0 && !session.isExpiring) return session.alarm.setIn(leftMs)
+    session.isExpiring = true
+    const leave = { kind: 'classicLeave', name: group.name, members: [{ member }] } as const
+    void this.#leadership
+      .submit(leave)
+      .catch(ignoreExpected)
+      .then(() => this.#sessions.get(id) === session && session.alarm.setIn(RETRY_MS))
+  }
+}

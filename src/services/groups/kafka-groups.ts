@@ -1,0 +1,181 @@
+import { requireLevel, SynodError } from '../../base/errors.ts'
+import { sleep } from '../../base/time/clock.ts'
+import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import type { Call } from '../../replication/routing/call.ts'
+import type { Router } from '../../replication/routing/router.ts'
+import type { Pending } from './coordinator/kafka/classic-requests.ts'
+import { describeKafkaGroup, listKafkaGroups, readKafkaOffsets } from './coordinator/kafka/reports.ts'
+import type { CoordinatorHost } from './coordinator/leadership.ts'
+import type { KafkaCommand, KafkaResults } from './machine/kafka/commands.ts'
+import { shardIndex } from './placement.ts'
+import {
+  isKafkaRejection,
+  KAFKA_GROUPS_LEVEL,
+  type ClassicJoin,
+  type ClassicSync,
+  type ClassicWait,
+  type KafkaClaim,
+  type KafkaCommit,
+  type KafkaGroupRef,
+  type KafkaGroups,
+  type KafkaMemberId,
+} from './port/kafka.ts'
+import type { ShardRouter } from './shard-router.ts'
+
+/** A waiting request asks again after this share of the time that it has waited, within these bounds. */
+const POLL = { share: 1 / 8, minMs: 10, maxMs: 500 }
+
+function defineCalls(shards: ShardRouter) {
+  return {
+    submit: shards.define('kafka.submit', 'idempotent', ({ leadership, classic }, command: KafkaCommand) => {
+      if (command.kind === 'store') classic.hearCommit(command.name, command)
+      return leadership.submit(command)
+    }),
+    generation: shards.define('kafka.generation', 'read-only', ({ classic }, ask: [string, KafkaMemberId]) =>
+      classic.generation(...ask),
+    ),
+    assignment: shards.define('kafka.assignment', 'idempotent', ({ classic }, ask: [string, ClassicSync]) =>
+      classic.assignment(...ask),
+    ),
+    heartbeat: shards.define('kafka.heartbeat', 'read-only', ({ classic }, ask: [string, KafkaClaim]) =>
+      classic.heartbeat(...ask),
+    ),
+    offsets: shards.define(
+      'kafka.offsets',
+      'read-only',
+      ({ leadership }, { name, topicIds }: { name: string; topicIds: readonly string[] | undefined }) =>
+        readKafkaOffsets(leadership, name, topicIds),
+    ),
+    describe: shards.define('kafka.describe', 'read-only', ({ leadership }, name: string) =>
+      describeKafkaGroup(leadership, name),
+    ),
+    list: shards.define('kafka.list', 'read-only', ({ leadership }, _: null) => listKafkaGroups(leadership)),
+  }
+}
+
+interface Parts {
+  readonly shards: ShardRouter
+  readonly host: CoordinatorHost
+  readonly router: Pick<Router, 'leaderOf'>
+  readonly createShards: () => Promise<unknown>
+}
+
+/** Serves Kafka's groups at the client's broker. */
+export class KafkaGroupCalls implements KafkaGroups {
+  readonly #parts: Parts
+  readonly #calls: ReturnType<typeof defineCalls>
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#calls = defineCalls(parts.shards)
+  }
+
+  async locate(name: string) {
+    const { group } = await this.shardOf(name)
+    return { shard: group, leader: this.#parts.router.leaderOf(group) }
+  }
+
+  async commit(ref: KafkaGroupRef, { topics, ...commit }: KafkaCommit) {
+    await this.requirePlaced(
+      ref.name,
+      topics.map(({ topic }) => topic),
+    )
+    const stored = topics.map(({ topic: { id, partitions }, offsets }) => ({
+      topicId: id,
+      partitions: partitions.length,
+      offsets,
+    }))
+    return this.submit(ref, { ...commit, kind: 'store', name: ref.name, topics: stored })
+  }
+
+  async offsets(ref: KafkaGroupRef, topics: readonly Topic[] | undefined) {
+    await this.requirePlaced(ref.name, topics ?? [])
+    return this.call(ref, this.#calls.offsets, { name: ref.name, topicIds: topics?.map(({ id }) => id) })
+  }
+
+  deleteOffsets(ref: KafkaGroupRef, topics: Parameters<KafkaGroups['deleteOffsets']>[1]) {
+    return this.submit(ref, { kind: 'unstore', name: ref.name, topics })
+  }
+
+  async join(ref: KafkaGroupRef, join: ClassicJoin, wait: ClassicWait) {
+    const { member, instance } = join
+    const result = await this.submit(ref, { ...join, kind: 'classicJoin', name: ref.name })
+    if (isKafkaRejection(result)) return result
+    return this.#poll(wait, () => this.call(ref, this.#calls.generation, [ref.name, { member, instance }]))
+  }
+
+  sync(ref: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait) {
+    // The leader never waits, so nobody's assignments are sent twice.
+    return this.#poll(wait, (isFirst) =>
+      this.call(ref, this.#calls.assignment, [ref.name, isFirst ? sync : { ...sync, assignments: [] }]),
+    )
+  }
+
+  heartbeat(ref: KafkaGroupRef, claim: KafkaClaim) {
+    return this.call(ref, this.#calls.heartbeat, [ref.name, claim])
+  }
+
+  async leave(ref: KafkaGroupRef, members: readonly KafkaMemberId[]) {
+    return (await this.submit(ref, { kind: 'classicLeave', name: ref.name, members })).answers
+  }
+
+  /** Clients join the lists of all brokers. Asking the leaders for their own would miss a shard that moves meanwhile. */
+  async list({ isLocal, holder }: Parameters<KafkaGroups['list']>[0]) {
+    const { shards, host } = this.#parts
+    const own = (await shards.writable()).filter(({ replicas }) => !isLocal || replicas.includes(host.self))
+    const lists = own.map((shard) => shards.limited(shard, this.#calls.list, null, { holder }))
+    return (await Promise.all(lists)).flat()
+  }
+
+  describe(ref: KafkaGroupRef) {
+    return this.call(ref, this.#calls.describe, ref.name)
+  }
+
+  delete(ref: KafkaGroupRef, groups: readonly number[]) {
+    return this.submit(ref, { kind: 'deleteKafkaGroup', name: ref.name, groups })
+  }
+
+  /** Creates the shards if there are none. */
+  async shardOf(name: string): Promise<PartitionPlacement> {
+    const { shards, host, createShards } = this.#parts
+    requireLevel(host.metadata.level, KAFKA_GROUPS_LEVEL, 'A Kafka group')
+    let all = await shards.writable()
+    if (all.length === 0) all = await createShards().then(() => shards.all())
+    return all[shardIndex(name, all.length)]!
+  }
+
+  /** Runs a call at the coordinator of the group. It must not wait for events. */
+  async call<Request, Reply>(ref: KafkaGroupRef, call: Call<Request, Reply>, request: Request) {
+    return this.#parts.shards.limited(await this.shardOf(ref.name), call, request, ref)
+  }
+
+  async submit<Own extends KafkaCommand>(ref: KafkaGroupRef, command: Own) {
+    return (await this.call(ref, this.#calls.submit, command)) as KafkaResults[Own['kind']]
+  }
+
+  /** Error: 'group-config-differs' if one of the topics has the group in another shard than that of its name. */
+  async requirePlaced(name: string, topics: readonly Topic[]): Promise<void> {
+    const { group } = await this.shardOf(name)
+    for (const topic of topics) {
+      if ((await this.#parts.shards.shardOf({ topic, name })).group === group) continue
+      const detail = `Group '${name}' of topic '${topic.name}' is older than feature level 3, so a Kafka consumer cannot use it.`
+      throw new SynodError('group-config-differs', detail, {
+        hint: 'Give the consumer another group.id, or delete the group and create it again at its present positions.',
+      })
+    }
+  }
+
+  /** A long call for each waiting member would use up the links between brokers, and would have to survive a failover. */
+  async #poll<Result>(wait: ClassicWait, ask: (isFirst: boolean) => Promise<Pending<Result>>) {
+    const { clock } = this.#parts.host
+    const startMs = clock.nowMs()
+    for (let isFirst = true; ; isFirst = false) {
+      const answer = await ask(isFirst)
+      wait.signal.throwIfAborted()
+      if (answer !== null) return answer
+      await sleep(clock, Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (clock.nowMs() - startMs))))
+      wait.signal.throwIfAborted()
+      wait.pay()
+    }
+  }
+}

@@ -1,0 +1,60 @@
+// Whether a request comes from a current member of a Kafka group.
+import {
+  isKafkaRejection,
+  type KafkaClaim,
+  type KafkaMemberId,
+  type KafkaRejection,
+} from '../../port/kafka.ts'
+import type { ShardState } from '../shard-state.ts'
+import type { StoreCommand } from './commands.ts'
+import { hasKafkaMembers, type ClassicMember, type KafkaGroup } from './state.ts'
+
+export const UNKNOWN_MEMBER: KafkaRejection = { rejected: 'UNKNOWN_MEMBER_ID' }
+
+export function staticMember(group: KafkaGroup | undefined, instance: string): ClassicMember | undefined {
+  for (const member of group?.members.values() ?? []) if (member.instance === instance) return member
+  return undefined
+}
+
+export function findClassicMember(
+  group: KafkaGroup | undefined,
+  { member, instance }: KafkaMemberId,
+): ClassicMember | KafkaRejection {
+  const known = group?.members.get(member)
+  if (known !== undefined && (instance === undefined || known.instance === instance)) return known
+  const isReplaced = instance !== undefined && staticMember(group, instance) !== undefined
+  return isReplaced ? { rejected: 'FENCED_INSTANCE_ID' } : UNKNOWN_MEMBER
+}
+
+export function findInGeneration(
+  group: KafkaGroup | undefined,
+  claim: KafkaClaim,
+): ClassicMember | KafkaRejection {
+  const member = findClassicMember(group, claim)
+  if (isKafkaRejection(member) || claim.generation === member.group.generation) return member
+  return { rejected: 'ILLEGAL_GENERATION' }
+}
+
+/** The one check of every commit, in every protocol. Undefined if the sender may store these offsets now. */
+export function checkCommitter(
+  state: ShardState,
+  command: Omit<StoreCommand, 'kind' | 'mayCreate'>,
+  isTransactional: boolean,
+): KafkaRejection | undefined {
+  const { name, member, instance, generation, topics } = command
+  const group = state.kafka.groups.get(name)
+  if (generation < 0 && member === '' && instance === undefined) {
+    // Before KIP-447, a producer did not know the generation of its consumer.
+    if (isTransactional) return undefined
+    const hasWorkers = topics.some(({ topicId }) => state.find(topicId, name)?.members.size)
+    return hasKafkaMembers(group) || hasWorkers ? UNKNOWN_MEMBER : undefined
+  }
+  // A consumer that assigns its partitions itself may still have an instance id.
+  if (generation < 0 && !hasKafkaMembers(group))
+    return checkCommitter(state, { ...command, member: '', instance: undefined }, isTransactional)
+  const found = findInGeneration(group, command)
+  if (isKafkaRejection(found)) return found
+  return found.group.phase === 'syncing' && !isTransactional
+    ? { rejected: 'REBALANCE_IN_PROGRESS' }
+    : undefined
+}

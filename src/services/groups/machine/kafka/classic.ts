@@ -1,0 +1,244 @@
+import {
+  isKafkaRejection,
+  type ClassicJoin,
+  type ClassicSync,
+  type KafkaMemberId,
+  type KafkaRejection,
+} from '../../port/kafka.ts'
+import { GROUP_LIMITS } from '../../port/settings.ts'
+import type { OrderedPartitions } from '../ordered-partitions.ts'
+import type { ShardState } from '../shard-state.ts'
+import { sortedById } from '../state.ts'
+import { findClassicMember, findInGeneration, staticMember, UNKNOWN_MEMBER } from './claims.ts'
+import type { KafkaResults } from './commands.ts'
+import type { KafkaRegistry } from './registry.ts'
+import { hasKafkaMembers, memberBytes, storedBytes, type ClassicMember, type KafkaGroup } from './state.ts'
+
+/** The first round of a group waits this long for a further member, because members often start together. */
+const GATHER_MS = 300
+/** How often a round looks whether other workers have released their partitions. */
+const HANDOVER_POLL_MS = 250
+/** A round that static members keep open by their absence looks again after this time. */
+const ABSENT_POLL_MS = 5_000
+
+const INCONSISTENT: KafkaRejection = { rejected: 'INCONSISTENT_GROUP_PROTOCOL' }
+const FULL: KafkaRejection = { rejected: 'GROUP_MAX_SIZE_REACHED' }
+
+/** Kafka's classic protocol: members join a round, and their leader assigns opaque bytes. See DESIGN.md in this folder. */
+export class ClassicGroups {
+  readonly #state: ShardState
+  readonly #partitions: OrderedPartitions
+  readonly #registry: KafkaRegistry
+
+  constructor(state: ShardState, partitions: OrderedPartitions, registry: KafkaRegistry) {
+    this.#state = state
+    this.#partitions = partitions
+    this.#registry = registry
+  }
+
+  join(name: string, join: ClassicJoin): KafkaResults['classicJoin'] {
+    const state = this.#state
+    const existing = state.kafka.groups.get(name)
+    if (join.isNew && existing?.members.has(join.member) === true) return {}
+    const former = formerSelf(existing, join)
+    if (former !== undefined && isKafkaRejection(former)) return former
+    const rejection = this.#checkJoin(name, join, former)
+    if (rejection !== undefined) return rejection
+    const group = this.#registry.findOrAdd(name)
+    if (group === undefined) return FULL
+
+    const isFirst = group.members.size === 0
+    const member = newMember(group, join, former?.id ?? ++state.serial, former?.assignment)
+    this.#replace(group, former === undefined ? [] : [former], [member])
+    group.protocol = 'classic'
+    group.protocolType = join.protocolType
+    if (group.leader === former?.member) group.leader = member.member
+    state.kafka.save(group)
+    if (former !== undefined && keepsGeneration(member, former)) return {}
+    member.isJoining = true
+    if (isFirst || (former === undefined && group.gatherUntil > state.now))
+      group.gatherUntil = state.now + GATHER_MS
+    this.#beginRound(group)
+    return {}
+  }
+
+  /** Only the first one from the leader of a generation has an effect. */
+  sync(name: string, sync: ClassicSync): KafkaResults['classicSync'] {
+    const { kafka } = this.#state
+    const sender = findInGeneration(kafka.groups.get(name), sync)
+    if (isKafkaRejection(sender)) return sender
+    const { group } = sender
+    if (group.phase !== 'syncing' || group.leader !== sender.member) return {}
+    const assignments = new Map(sync.assignments)
+    const members = sortedById(group.members)
+    const assigned = members.map((each) => ({ ...each, assignment: assignments.get(each.member) ?? '' }))
+    if (!kafka.hasRoom(group.bytes, storedBytes(assigned.map(({ assignment }) => assignment)))) return FULL
+    this.#replace(group, members, assigned)
+    group.phase = 'stable'
+    this.#wakeAt(group, undefined)
+    return {}
+  }
+
+  leave(name: string, ids: readonly KafkaMemberId[]): KafkaResults['classicLeave'] {
+    const group = this.#state.kafka.groups.get(name)
+    const found = ids.map((id) =>
+      id.member === '' && id.instance !== undefined
+        ? (staticMember(group, id.instance) ?? UNKNOWN_MEMBER)
+        : findClassicMember(group, id),
+    )
+    const leaving = new Set(found.filter((each): each is ClassicMember => !isKafkaRejection(each)))
+    if (leaving.size > 0) this.remove(group!, [...leaving])
+    return { answers: found.map((each) => (isKafkaRejection(each) ? each : null)) }
+  }
+
+  remove(group: KafkaGroup, members: readonly ClassicMember[]): void {
+    this.#replace(group, members, [])
+    this.#beginRound(group)
+  }
+
+  deadlinePassed(group: KafkaGroup): void {
+    if (group.phase === 'joining') this.#advanceRound(group)
+    else this.remove(group, [group.members.get(group.leader)!])
+  }
+
+  #checkJoin(name: string, join: ClassicJoin, former: ClassicMember | undefined): KafkaRejection | undefined {
+    const { kafka, named } = this.#state
+    const group = kafka.groups.get(name)
+    if (group === undefined && !join.mayCreate && !named.has(name)) return { rejected: 'GROUP_ID_NOT_FOUND' }
+    if (group?.protocol !== 'classic' && hasKafkaMembers(group)) return INCONSISTENT
+    const others = [...(group?.members.values() ?? [])].filter((member) => member !== former)
+    if (others.length > 0 && group!.protocolType !== join.protocolType) return INCONSISTENT
+    if (commonProtocols([join, ...others]).length === 0) return INCONSISTENT
+    // The offsets of these groups mean something else than those of a Kafka consumer.
+    const groups = join.topicIds.flatMap((topicId) => this.#state.find(topicId, name) ?? [])
+    if (groups.some(({ mode, selection }) => mode === 'queue' || selection !== undefined)) return INCONSISTENT
+
+    const { membersPerGroup, membersPerShard } = GROUP_LIMITS
+    const isCrowded = others.length >= membersPerGroup || kafka.totals.members >= membersPerShard
+    if (former === undefined && isCrowded) return FULL
+    const addedBytes = memberBytes(join) - (former ? memberBytes({ ...former, assignment: undefined }) : 0)
+    return kafka.hasRoom(group?.bytes ?? 0, addedBytes) ? undefined : FULL
+  }
+
+  #beginRound(group: KafkaGroup): void {
+    if (group.phase !== 'joining') this.#enter(group, 'joining')
+    this.#advanceRound(group)
+  }
+
+  /** Ends the round if it can, and otherwise decides when to look again. */
+  #advanceRound(group: KafkaGroup): void {
+    const { now } = this.#state
+    const isOverdue = now >= group.phaseEndsAt
+    const absent = [...group.members.values()].filter(({ isJoining }) => !isJoining)
+    // A static member keeps its place until its session ends.
+    const dropped = isOverdue ? absent.filter(({ instance }) => instance === undefined) : []
+    this.#replace(group, dropped, [])
+    const members = sortedById(group.members)
+    const joined = members.filter(({ isJoining }) => isJoining)
+    if (members.length === 0) return this.#becomeEmpty(group)
+    if (!isOverdue && absent.length > 0) return this.#wakeAt(group, group.phaseEndsAt)
+    if (joined.length === 0) return this.#wakeAt(group, now + ABSENT_POLL_MS)
+    if (!isOverdue && now < group.gatherUntil)
+      return this.#wakeAt(group, Math.min(group.gatherUntil, group.phaseEndsAt))
+    if (!isOverdue && this.#hasOtherWorkers(group)) return this.#wakeAt(group, now + HANDOVER_POLL_MS)
+
+    group.generation++
+    group.gatherUntil = 0
+    group.classicProtocol = electProtocol(members)
+    group.leader = (joined.find(({ member }) => member === group.leader) ?? joined[0]!).member
+    const unassigned = members.map((member) => ({ ...member, isJoining: false, assignment: undefined }))
+    this.#replace(group, members, unassigned)
+    this.#enter(group, 'syncing')
+    this.#wakeAt(group, group.phaseEndsAt)
+  }
+
+  #enter(group: KafkaGroup, phase: 'joining' | 'syncing'): void {
+    const timeouts = Array.from(group.members.values(), ({ rebalanceMs }) => rebalanceMs)
+    group.phase = phase
+    group.phaseEndsAt = this.#state.now + Math.max(GATHER_MS, ...timeouts)
+  }
+
+  #becomeEmpty(group: KafkaGroup): void {
+    group.generation++
+    group.phase = 'stable'
+    group.classicProtocol = group.leader = ''
+    this.#registry.retire(group)
+  }
+
+  #wakeAt(group: KafkaGroup, dueAt: number | undefined): void {
+    group.dueAt = dueAt
+    this.#state.kafka.save(group)
+  }
+
+  #hasOtherWorkers({ name, subscribers }: KafkaGroup): boolean {
+    for (const group of this.#state.named.get(name) ?? [])
+      if (
+        subscribers.has(group.topicId) &&
+        !group.partitions.every((each) => this.#partitions.isUnheld(each))
+      )
+        return true
+    return false
+  }
+
+  /** Exchanges members. A topic whose first subscriber comes, or whose last one goes, changes hands with the other workers. */
+  #replace(group: KafkaGroup, removed: readonly ClassicMember[], added: readonly ClassicMember[]): void {
+    const state = this.#state
+    const topicIds = new Set([...removed, ...added].flatMap((member) => member.topicIds))
+    const consumed = [...topicIds].flatMap((topicId) => state.find(topicId, group.name) ?? [])
+    const wasHeld = consumed.map((each) => state.kafka.holds(each))
+    for (const member of removed) state.kafka.removeMember(member)
+    for (const member of added) state.kafka.addMember(member)
+    const turned = consumed.filter((each, index) => state.kafka.holds(each) !== wasHeld[index])
+    for (const each of turned.sort((a, b) => a.id - b.id)) {
+      state.save(each)
+      if (each.members.size > 0) this.#partitions.unbalanced.add(each)
+      for (const partition of each.partitions) this.#partitions.skipTrimmed(partition)
+    }
+  }
+}
+
+/** The member whose place the join takes. Undefined if it is an additional one. */
+function formerSelf(group: KafkaGroup | undefined, join: ClassicJoin) {
+  if (!join.isNew) return findClassicMember(group, join)
+  return join.instance === undefined ? undefined : staticMember(group, join.instance)
+}
+
+function newMember(
+  group: KafkaGroup,
+  { member, instance, clientId, clientHost, sessionMs, rebalanceMs, protocols, topicIds }: ClassicJoin,
+  id: number,
+  assignment: string | undefined,
+): ClassicMember {
+  const profile = { member, instance, clientId, clientHost, sessionMs, rebalanceMs, protocols, topicIds }
+  return { kind: 'classicMember', group, id, ...profile, isJoining: false, assignment }
+}
+
+/** Whether a member that joins again gets the current generation, without a round. */
+function keepsGeneration(member: ClassicMember, former: ClassicMember): boolean {
+  const { group } = member
+  if (group.phase === 'joining') return false
+  if (member.member !== former.member)
+    // A static member has restarted. While the group is syncing, the leader would assign to its former id.
+    return (
+      group.phase === 'stable' &&
+      member.topicIds.join() === former.topicIds.join() &&
+      electProtocol(sortedById(group.members)) === group.classicProtocol
+    )
+  // The leader joins again when it wants to assign anew, for example because a topic has grown.
+  if (group.phase === 'stable' && group.leader === member.member) return false
+  return JSON.stringify(member.protocols) === JSON.stringify(former.protocols)
+}
+
+function commonProtocols(members: readonly Pick<ClassicJoin, 'protocols'>[]): string[] {
+  return members
+    .map(({ protocols }) => protocols.map(([name]) => name))
+    .reduce((common, names) => common.filter((name) => names.includes(name)))
+}
+
+/** Each member votes for its favourite among the protocols that all support. The oldest member breaks a tie. */
+function electProtocol(members: readonly ClassicMember[]): string {
+  const common = commonProtocols(members)
+  const votes = members.map(({ protocols }) => protocols.find(([name]) => common.includes(name))![0])
+  const countOf = (name: string) => votes.filter((vote) => vote === name).length
+  return common.reduce((best, name) => (countOf(name) > countOf(best) ? name : best))
+}

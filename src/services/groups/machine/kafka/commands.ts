@@ -1,0 +1,64 @@
+// The commands for Kafka's groups, which address a group by its name. All need `KAFKA_GROUPS_LEVEL`.
+import type {
+  ClassicJoin,
+  ClassicSync,
+  KafkaClaim,
+  KafkaCommitted,
+  KafkaMemberId,
+  KafkaOffset,
+  KafkaRejection,
+} from '../../port/kafka.ts'
+
+interface ToName<Kind> {
+  readonly kind: Kind
+  readonly name: string
+}
+
+export interface StoredTopic {
+  readonly topicId: string
+  /** How many the topic has. */
+  readonly partitions: number
+  readonly offsets: readonly KafkaOffset[]
+}
+
+/** Takes any offset, also a lower one or one beyond the end of the log. */
+export interface StoreCommand extends ToName<'store'>, KafkaClaim {
+  readonly topics: readonly StoredTopic[]
+  readonly mayCreate: boolean
+}
+
+export interface UnstoreCommand extends ToName<'unstore'> {
+  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]
+}
+
+export type KafkaCommand =
+  | StoreCommand
+  | UnstoreCommand
+  | (ToName<'classicJoin'> & ClassicJoin)
+  | (ToName<'classicSync'> & ClassicSync)
+  | (ToName<'classicLeave'> & { readonly members: readonly KafkaMemberId[] })
+  | (ToName<'deleteKafkaGroup'> & { readonly groups: readonly number[] })
+
+type Done = Record<never, never>
+
+export interface KafkaResults {
+  store: KafkaCommitted | KafkaRejection
+  unstore: { readonly subscribed: readonly string[] } | KafkaRejection
+  classicJoin: Done | KafkaRejection
+  classicSync: Done | KafkaRejection
+  classicLeave: { readonly answers: readonly (KafkaRejection | null)[] }
+  deleteKafkaGroup: Done | KafkaRejection
+}
+
+const KINDS: Readonly<Record<KafkaCommand['kind'], true>> = {
+  store: true,
+  unstore: true,
+  classicJoin: true,
+  classicSync: true,
+  classicLeave: true,
+  deleteKafkaGroup: true,
+}
+
+export function isKafkaCommand(command: { readonly kind: string }): command is KafkaCommand {
+  return Object.hasOwn(KINDS, command.kind)
+}

@@ -1,0 +1,79 @@
+import type { ResultOf } from '../commands.ts'
+import type { ConsumerGroupAdmin } from '../group-admin.ts'
+import type { OrderedPartitions } from '../ordered-partitions.ts'
+import type { ShardState } from '../shard-state.ts'
+import { sortedById, type ConsumerGroup } from '../state.ts'
+import { ClassicGroups } from './classic.ts'
+import type { KafkaCommand } from './commands.ts'
+import { KafkaOffsets } from './offsets.ts'
+import { KafkaRegistry } from './registry.ts'
+import { hasKafkaMembers, type KafkaGroup } from './state.ts'
+
+/** The part of a shard's machine that applies the commands for Kafka's groups. */
+export class KafkaMachine {
+  readonly registry: KafkaRegistry
+  readonly offsets: KafkaOffsets
+  readonly #state: ShardState
+  readonly #admin: ConsumerGroupAdmin
+  readonly #classic: ClassicGroups
+
+  constructor(state: ShardState, admin: ConsumerGroupAdmin, partitions: OrderedPartitions) {
+    this.#state = state
+    this.#admin = admin
+    this.registry = new KafkaRegistry(state)
+    this.offsets = new KafkaOffsets(state, admin, partitions)
+    this.#classic = new ClassicGroups(state, partitions, this.registry)
+  }
+
+  execute(command: KafkaCommand): ResultOf {
+    const { name } = command
+    switch (command.kind) {
+      case 'store': {
+        const result = this.offsets.check(command, false)
+        if ('created' in result) this.offsets.write(command)
+        return result
+      }
+      case 'unstore':
+        return this.offsets.unstore(command)
+      case 'classicJoin':
+        return this.#classic.join(name, command)
+      case 'classicSync':
+        return this.#classic.sync(name, command)
+      case 'classicLeave':
+        return this.#classic.leave(name, command.members)
+      case 'deleteKafkaGroup':
+        return this.#delete(name, command.groups)
+    }
+  }
+
+  deadlinePassed(group: KafkaGroup): void {
+    group.dueAt = undefined
+    this.#state.kafka.save(group)
+    if (group.members.size > 0) this.#classic.deadlinePassed(group)
+    else this.#state.kafka.removeIfUnused(group.name, this.#state.named)
+  }
+
+  /** Members of the classic protocol keep their own positions. They ask for the stored ones only when they have lost their place. */
+  sought(group: ConsumerGroup): void {
+    if (!this.#state.kafka.holds(group)) return
+    const kafkaGroup = this.#state.kafka.groups.get(group.name)!
+    const members = sortedById(kafkaGroup.members)
+    this.#classic.remove(
+      kafkaGroup,
+      members.filter(({ topicIds }) => topicIds.includes(group.topicId)),
+    )
+  }
+
+  #delete(name: string, ids: readonly number[]): ResultOf<'deleteKafkaGroup'> {
+    const { kafka, named } = this.#state
+    const kafkaGroup = kafka.groups.get(name)
+    const groups = [...(named.get(name) ?? [])].sort((a, b) => a.id - b.id)
+    if (hasKafkaMembers(kafkaGroup) || groups.some((group) => group.members.size + group.deliveries.size > 0))
+      return { rejected: 'NON_EMPTY_GROUP' }
+    const chosen = new Set(ids)
+    for (const group of groups)
+      if (chosen.has(group.id)) this.#admin.delete(group, { kind: 'delete', group: group.id })
+    if (kafka.groups.has(name)) kafka.removeGroup(kafkaGroup!)
+    return {}
+  }
+}

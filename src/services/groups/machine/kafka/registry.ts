@@ -1,0 +1,29 @@
+import { GROUP_LIMITS } from '../../port/settings.ts'
+import type { ShardState } from '../shard-state.ts'
+import { newKafkaGroup, type KafkaGroup } from './state.ts'
+
+/** Tools can still see a group for this long after its last member has left, even if it has no offsets. */
+const EMPTY_MS = 60_000
+
+/** Begins and ends the rows of Kafka's groups, for all protocols. A group that only stores offsets needs none. */
+export class KafkaRegistry {
+  readonly #state: ShardState
+
+  constructor(state: ShardState) {
+    this.#state = state
+  }
+
+  /** Undefined if the shard is full. The caller gives a new group a member, or calls `retire`. */
+  findOrAdd(name: string): KafkaGroup | undefined {
+    const { kafka } = this.#state
+    if (!kafka.groups.has(name) && kafka.groups.size < GROUP_LIMITS.groupsPerShard)
+      kafka.addGroup(newKafkaGroup(++this.#state.serial, name))
+    return kafka.groups.get(name)
+  }
+
+  /** For a group whose last member has left. */
+  retire(group: KafkaGroup): void {
+    group.dueAt = this.#state.now + EMPTY_MS
+    this.#state.kafka.save(group)
+  }
+}

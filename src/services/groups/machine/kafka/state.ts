@@ -1,0 +1,178 @@
+// What a shard stores about Kafka's groups besides their offsets. The conventions of ../state.ts apply.
+import { DeadlineHeap } from '../../../../replication/replica/deadline-heap.ts'
+import { KAFKA_GROUP_LIMITS, type ClassicProfile, type KafkaProtocol } from '../../port/kafka.ts'
+
+/** The last quarter of a shard's bytes is for groups that use few, so that large ones do not stop them. */
+const BYTES_UNRESERVED = KAFKA_GROUP_LIMITS.shardBytes * 0.75
+const BYTES_OF_SMALL_GROUP = 64 * 1024
+/** What a string costs besides its characters. */
+const STRING_BYTES = 16
+
+export interface KafkaGroup {
+  readonly kind: 'kafkaGroup'
+  readonly id: number
+  readonly name: string
+  /** It changes only while the group has no members. */
+  protocol: KafkaProtocol
+  generation: number
+  /** When `KafkaMachine.deadlinePassed` must look at the group. */
+  dueAt: number | undefined
+  protocolType: string
+  /** Classic: `joining` waits for the members, and `syncing` for the leader's assignments. An empty group is `stable`. */
+  phase: 'joining' | 'syncing' | 'stable'
+  /** Classic: the phase stops waiting then. */
+  phaseEndsAt: number
+  /** Classic: the first round waits for further members until then. */
+  gatherUntil: number
+  /** Classic: the protocol and the leader of the generation. */
+  classicProtocol: string
+  leader: string
+
+  // The remaining fields are not part of the group's row.
+  /** Those of the classic protocol, by member id. */
+  readonly members: Map<string, ClassicMember>
+  /** How many of them subscribe to a topic, by its id. */
+  readonly subscribers: Map<string, number>
+  bytes: number
+}
+
+export interface ClassicMember extends ClassicProfile {
+  readonly kind: 'classicMember'
+  readonly group: KafkaGroup
+  /** A serial number, so it also orders members by age. */
+  readonly id: number
+  /** It has joined the current round. */
+  isJoining: boolean
+  /** In base64. Undefined until the leader has assigned the generation. */
+  readonly assignment: string | undefined
+}
+
+export type KafkaEntity = KafkaGroup | ClassicMember
+
+/** The order is stored on disk: add fields only at the end. */
+// prettier-ignore
+export const KAFKA_ROW_FIELDS = {
+  kafkaGroup: ['id', 'name', 'protocol', 'generation', 'dueAt', 'protocolType', 'phase', 'phaseEndsAt', 'gatherUntil',
+    'classicProtocol', 'leader'] satisfies (keyof KafkaGroup)[],
+  classicMember: ['id', 'member', 'instance', 'clientId', 'clientHost', 'sessionMs', 'rebalanceMs', 'protocols',
+    'topicIds', 'isJoining', 'assignment'] satisfies (keyof ClassicMember)[],
+}
+
+export function newKafkaGroup(id: number, name: string): KafkaGroup {
+  return {
+    kind: 'kafkaGroup',
+    id,
+    name,
+    protocol: 'classic',
+    generation: 0,
+    dueAt: undefined,
+    protocolType: '',
+    phase: 'stable',
+    phaseEndsAt: 0,
+    gatherUntil: 0,
+    classicProtocol: '',
+    leader: '',
+    members: new Map(),
+    subscribers: new Map(),
+    bytes: 0,
+  }
+}
+
+/** In any protocol. */
+export function hasKafkaMembers(group: KafkaGroup | undefined): boolean {
+  return group !== undefined && group.members.size > 0
+}
+
+export function storedBytes(texts: readonly string[]): number {
+  return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + STRING_BYTES, 0)
+}
+
+export function memberBytes(member: ClassicProfile & { readonly assignment?: string | undefined }): number {
+  const { instance = '', clientId, protocols, topicIds, assignment = '' } = member
+  return storedBytes([member.member, instance, clientId, assignment, ...protocols.flat()].concat(topicIds))
+}
+
+/** Holds the Kafka groups of a shard. It keeps totals and deadlines in step with them, and notes what changed. */
+export class KafkaState {
+  readonly groups = new Map<string, KafkaGroup>()
+  readonly byId = new Map<number, KafkaGroup>()
+  readonly deadlines = new DeadlineHeap<KafkaGroup>((a, b) => a.id - b.id)
+  readonly totals = { members: 0, bytes: 0 }
+  /** Rows to write (true) or to delete (false). */
+  readonly dirty = new Map<KafkaEntity, boolean>()
+  /** Of the current entry: see `AppliedEntry`. */
+  changed: Set<KafkaEntity> | undefined
+
+  /** Must follow every change of a stored field. */
+  save(entity: KafkaEntity): void {
+    this.#markDirty(entity, true)
+    if (entity.kind !== 'kafkaGroup') return
+    if (entity.dueAt === undefined) this.deadlines.delete(entity)
+    else this.deadlines.set(entity, entity.dueAt)
+  }
+
+  addGroup(group: KafkaGroup): void {
+    this.groups.set(group.name, group)
+    this.byId.set(group.id, group)
+    this.save(group)
+  }
+
+  /** It must have no members. */
+  removeGroup(group: KafkaGroup): void {
+    this.groups.delete(group.name)
+    this.byId.delete(group.id)
+    this.deadlines.delete(group)
+    this.#markDirty(group, false)
+  }
+
+  /** Removes the row of a group that has neither members nor offsets, unless its last member has only just left. */
+  removeIfUnused(name: string, named: ReadonlyMap<string, unknown>): void {
+    const group = this.groups.get(name)
+    if (group !== undefined && group.dueAt === undefined && !hasKafkaMembers(group) && !named.has(name))
+      this.removeGroup(group)
+  }
+
+  addMember(member: ClassicMember): void {
+    member.group.members.set(member.member, member)
+    this.#count(member, 1)
+    this.save(member)
+  }
+
+  removeMember(member: ClassicMember): void {
+    member.group.members.delete(member.member)
+    this.#count(member, -1)
+    this.#markDirty(member, false)
+  }
+
+  /** Whether members of the classic protocol subscribe to the group's topic. They then hold all its partitions. */
+  holds({ name, topicId }: { readonly name: string; readonly topicId: string }): boolean {
+    return this.groups.size > 0 && this.groups.get(name)?.subscribers.has(topicId) === true
+  }
+
+  /** Whether something that has `ownBytes` may grow by `addedBytes`. */
+  hasRoom(ownBytes: number, addedBytes: number, smallBytes = BYTES_OF_SMALL_GROUP): boolean {
+    const { groupBytes, shardBytes } = KAFKA_GROUP_LIMITS
+    const totalMax = ownBytes + addedBytes <= smallBytes ? shardBytes : BYTES_UNRESERVED
+    return (
+      addedBytes <= 0 || (ownBytes + addedBytes <= groupBytes && this.totals.bytes + addedBytes <= totalMax)
+    )
+  }
+
+  #count(member: ClassicMember, sign: 1 | -1): void {
+    const { group } = member
+    const bytes = sign * memberBytes(member)
+    group.bytes += bytes
+    this.totals.bytes += bytes
+    this.totals.members += sign
+    for (const topicId of member.topicIds) {
+      const count = (group.subscribers.get(topicId) ?? 0) + sign
+      if (count > 0) group.subscribers.set(topicId, count)
+      else group.subscribers.delete(topicId)
+    }
+  }
+
+  #markDirty(entity: KafkaEntity, exists: boolean): void {
+    this.dirty.set(entity, exists)
+    ;(this.changed ??= new Set()).add(entity)
+  }
+}

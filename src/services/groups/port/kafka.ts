@@ -1,0 +1,201 @@
+// A Kafka group spans topics. It consists of all consumer groups with its name, which keep its offsets, and of its members.
+import type { FeatureLevel } from '../../../base/feature-level.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { GroupMode } from './settings.ts'
+
+export const KAFKA_GROUPS_LEVEL: FeatureLevel = 3
+
+/** Replicas enforce these bounds, so changing one needs a new feature level. Bytes are counted as stored, so in base64. */
+export const KAFKA_GROUP_LIMITS = {
+  nameBytes: 255,
+  /** Of the ids and names that a client chooses. */
+  textBytes: 512,
+  protocolsPerMember: 32,
+  sessionMsMin: 2_000,
+  sessionMsMax: 1_800_000,
+  /** Of a member's metadata and subscription, and again of its assignment. */
+  memberBytes: 1024 * 1024,
+  /** Of all members together. It also bounds a command, which must fit into one entry. */
+  groupBytes: 6 * 1024 * 1024,
+  /** Of all members, and of the metadata of all offsets. */
+  shardBytes: 64 * 1024 * 1024,
+  offsetMetadataChars: 4_096,
+} as const
+
+/** `consumer` is KIP-848, and `share` is KIP-932. */
+export type KafkaProtocol = 'classic' | 'consumer' | 'share'
+
+/** An ordinary answer of Kafka's group protocols, which changed nothing. HTTP has no such errors, so they keep Kafka's names. */
+export interface KafkaRejection {
+  readonly rejected:
+    | 'FENCED_INSTANCE_ID'
+    | 'GROUP_ID_NOT_FOUND'
+    | 'GROUP_MAX_SIZE_REACHED'
+    | 'GROUP_SUBSCRIBED_TO_TOPIC'
+    | 'ILLEGAL_GENERATION'
+    | 'INCONSISTENT_GROUP_PROTOCOL'
+    | 'INVALID_COMMIT_OFFSET_SIZE'
+    | 'NON_EMPTY_GROUP'
+    | 'REBALANCE_IN_PROGRESS'
+    | 'UNKNOWN_MEMBER_ID'
+}
+
+export function isKafkaRejection(result: object): result is KafkaRejection {
+  return 'rejected' in result
+}
+
+export interface KafkaGroupRef {
+  readonly name: string
+  /** Whose share the call uses on its way to the coordinator. */
+  readonly holder?: Holder | undefined
+}
+
+export interface KafkaMemberId {
+  readonly member: string
+  /** The `group.instance.id` of a static member. */
+  readonly instance?: string | undefined
+}
+
+/** Whoever is no member has the generation -1 and an empty id. Under KIP-848, the generation is the member's epoch. */
+export interface KafkaClaim extends KafkaMemberId {
+  readonly generation: number
+}
+
+export interface KafkaOffset {
+  readonly partition: number
+  /** A negative one is no offset. */
+  readonly offset: number
+  readonly metadata?: string | undefined
+  readonly leaderEpoch?: number | undefined
+}
+
+export interface KafkaCommit extends KafkaClaim {
+  /** Each topic at most once. */
+  readonly topics: readonly { readonly topic: Topic; readonly offsets: readonly KafkaOffset[] }[]
+  /** Whether a topic that lacks the group gets it. */
+  readonly mayCreate: boolean
+}
+
+export interface KafkaCommitted {
+  /** The ids of the topics that got a new group. */
+  readonly created: readonly string[]
+}
+
+export interface KafkaTopicOffsets {
+  readonly topic: string
+  /** Omits the partitions without an offset. */
+  readonly offsets: readonly KafkaOffset[]
+}
+
+/** A protocol's name, and the member's metadata for it in base64. */
+export type ClassicProtocol = readonly [name: string, metadata: string]
+
+/** What a member of the classic protocol says about itself. */
+export interface ClassicProfile extends KafkaMemberId {
+  readonly clientId: string
+  readonly clientHost: string
+  readonly sessionMs: number
+  readonly rebalanceMs: number
+  /** The preferred one comes first. */
+  readonly protocols: readonly ClassicProtocol[]
+  /** The ids of the topics that it subscribes to. Empty unless it is a consumer. */
+  readonly topicIds: readonly string[]
+}
+
+export interface ClassicJoin extends ClassicProfile {
+  readonly protocolType: string
+  /** The broker has just drawn the member's id. Otherwise the group must know it. */
+  readonly isNew: boolean
+  /** Whether a group may begin under a name that no topic has a group of. */
+  readonly mayCreate: boolean
+}
+
+export interface ClassicGeneration {
+  readonly generation: number
+  readonly protocolType: string
+  readonly protocol: string
+  readonly leader: string
+  /** Only the leader gets them. */
+  readonly members: readonly (KafkaMemberId & { readonly metadata: string })[]
+  /** The generation already has its assignments, as when a static member returns. */
+  readonly isAssigned: boolean
+}
+
+export interface ClassicSync extends KafkaClaim {
+  readonly protocolType?: string | undefined
+  readonly protocol?: string | undefined
+  /** From the leader, in base64. */
+  readonly assignments: readonly (readonly [member: string, assignment: string])[]
+}
+
+export interface ClassicAssignment extends Pick<ClassicGeneration, 'protocolType' | 'protocol'> {
+  readonly assignment: string
+}
+
+/** A request that waits for other members. */
+export interface ClassicWait {
+  /** Its reason is thrown. The member stays in the group until its session ends. */
+  readonly signal: AbortSignal
+  /** Called for each further call to the coordinator. */
+  pay(): void
+}
+
+export interface KafkaGroupSummary {
+  readonly name: string
+  readonly protocol: KafkaProtocol
+  /** Such as `consumer` or `connect`. Empty if the group has only ever stored offsets. */
+  readonly protocolType: string
+  /** In Kafka's words, such as `Stable`. */
+  readonly state: string
+  /** The consumer groups with this name. */
+  readonly groups: readonly { readonly id: number; readonly topic: string; readonly mode: GroupMode }[]
+}
+
+export interface KafkaGroupDescription extends KafkaGroupSummary {
+  /** Empty unless the group is stable, like the metadata and assignments of its members. */
+  readonly classicProtocol: string
+  readonly members: readonly (Pick<ClassicProfile, 'member' | 'instance' | 'clientId' | 'clientHost'> & {
+    readonly metadata: string
+    readonly assignment: string
+  })[]
+}
+
+type Answer<Result = object> = Promise<Result | KafkaRejection>
+
+/**
+ * Each call works at any broker and is safe to repeat. Reads are linearizable. Each call can fail with 'no-leader', 'no-quorum',
+ * 'overloaded', 'outcome-unknown' or 'upgrade-unfinished'.
+ */
+export interface KafkaGroups {
+  /** The Paxos group of the shard that keeps the group, and its leader as far as this broker knows. Creates the shards. */
+  locate(name: string): Promise<{ readonly shard: GroupId; readonly leader: number | undefined }>
+
+  /** Stores all offsets or none. Errors: 'group-config-differs', 'group-not-found', 'too-many-groups'. */
+  commit(group: KafkaGroupRef, commit: KafkaCommit): Answer<KafkaCommitted>
+  /** Without `topics`, those of all topics. Error: 'group-config-differs'. */
+  offsets(
+    group: KafkaGroupRef,
+    topics: readonly Topic[] | undefined,
+  ): Answer<{ readonly topics: readonly KafkaTopicOffsets[] }>
+  /** Skips the topics that have members, and returns their ids. A group that is left without offsets and settings goes away. */
+  deleteOffsets(
+    group: KafkaGroupRef,
+    topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
+  ): Answer<{ readonly subscribed: readonly string[] }>
+
+  /** Resolves when the round has ended, and its generation is in the log. */
+  join(group: KafkaGroupRef, join: ClassicJoin, wait: ClassicWait): Answer<ClassicGeneration>
+  /** Resolves when the leader's assignments are in the log. */
+  sync(group: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait): Answer<ClassicAssignment>
+  heartbeat(group: KafkaGroupRef, claim: KafkaClaim): Answer
+  /** A static member may be named by its instance alone. Returns one answer for each member. */
+  leave(group: KafkaGroupRef, members: readonly KafkaMemberId[]): Promise<readonly (KafkaRejection | null)[]>
+
+  /** With `isLocal`, only the groups in this broker's part of the shards. It fails if one of the shards does not respond. */
+  list(query: { readonly isLocal: boolean; readonly holder: Holder }): Promise<KafkaGroupSummary[]>
+  describe(group: KafkaGroupRef): Answer<KafkaGroupDescription>
+  /** `groups`: the ids from `describe`. A consumer group that is not among them stays. */
+  delete(group: KafkaGroupRef, groups: readonly number[]): Answer
+}
