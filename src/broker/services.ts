@@ -8,6 +8,7 @@ import { accessService } from '../services/metadata/access/service.ts'
 import type { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
 import type { Metadata } from '../services/metadata/machine/metadata.ts'
 import { metadataService } from '../services/metadata/service.ts'
+import { transactionsService } from '../services/transactions/service.ts'
 import { recoveryService } from './recovery/unsafe-recovery.ts'
 
 /** All services of a broker. Each may use those before it. They start in this order, and stop in reverse. */
@@ -16,6 +17,7 @@ export const SERVICES = [
   metadataService,
   accessService,
   groupsService,
+  transactionsService,
   insightService,
   recoveryService,
 ]

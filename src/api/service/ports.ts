@@ -8,6 +8,7 @@ import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
+import type { Transactions } from '../../services/transactions/port/transactions.ts'
 
 /**
  * Everything that the gateway needs from the broker. Each call works at any broker, which forwards it
@@ -22,6 +23,7 @@ export interface Ports {
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
   readonly kafkaGroups: KafkaGroups
+  readonly transactions: Transactions
   /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
   readonly statistics: Statistics

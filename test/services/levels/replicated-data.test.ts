@@ -11,6 +11,7 @@ import { COMMAND_SHAPES } from '../../../src/services/groups/machine/command-che
 import { ROW_FIELDS } from '../../../src/services/groups/machine/rows.ts'
 import { GROUP_SETTINGS } from '../../../src/services/groups/port/settings.ts'
 import { COMMANDS } from '../../../src/services/metadata/machine/commands.ts'
+import { TRANSACTION_COMMANDS } from '../../../src/services/transactions/machine/commands.ts'
 
 const LISTS = 'test/services/levels'
 /** Brokers that claim these levels exist, so their lists can never change. That of level 2 includes level 1. */
@@ -46,6 +47,9 @@ function replicatedData(): string[] {
       ['kind', ...Object.keys(shape)].map((field) => `shard ${kind}.${field}`),
     ),
     ...Object.entries(ROW_FIELDS).map(([kind, fields]) => `shard row ${kind} ${fields.length}`),
+    ...Object.entries(TRANSACTION_COMMANDS).flatMap(([kind, fields]) =>
+      ['kind', ...Object.keys(fields)].map((field) => `transaction ${kind}.${field}`),
+    ),
     ...settingsOf('topic', TOPIC_SETTINGS),
     ...settingsOf('group', GROUP_SETTINGS),
   ]

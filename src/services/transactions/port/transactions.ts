@@ -1,4 +1,4 @@
-import type { GroupId } from '../../../base/ids.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
@@ -26,6 +26,8 @@ export const TRANSACTION_LIMITS = {
 export interface Transactions {
   /** For a producer without transactions. It needs no state. */
   newProducerId(): number
+  /** The leader of the id's shard as far as this broker knows. It is only a hint. */
+  coordinatorOf(id: string): Promise<BrokerId | undefined>
   /**
    * Fences all earlier producers of the id, and resolves when their last transaction has ended.
    * Errors: 'too-many-transactions'.

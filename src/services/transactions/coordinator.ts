@@ -1,0 +1,173 @@
+import type { Clock } from '../../base/time/clock.ts'
+import { sharedRun } from '../../base/time/shared-run.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import { Waiters } from '../../base/time/waiters.ts'
+import { notLeader } from '../../replication/errors.ts'
+import type { MachineGroup } from '../../replication/hosting/machine-group.ts'
+import { writeCommands } from '../../replication/shards/command-entries.ts'
+import { ShardTime, type Alarm } from '../../replication/shards/shard-time.ts'
+import { ignoreExpected } from '../groups/coordinator/errors.ts'
+import type { TransactionRef } from '../log/port/transaction.ts'
+import type { EnlistCommand, ProducerCommand, TransactionCommand, Verdict } from './machine/commands.ts'
+import { isEnding, isSingle, type IdState } from './machine/id-table.ts'
+import type { AppliedCommands, Outcome, TransactionMachine } from './machine/transaction-machine.ts'
+import type { MarkerSender } from './marker-sender.ts'
+
+export const TRANSACTION_CALL_MS = 5_000
+/** How long a call waits for markers. It outlasts an election in one of the participants. */
+const MARKERS_WAIT_MS = 2_000
+const CHECK_MS = 250
+/** A successor continues from the time of the last entry, so without ticks each leader change would restart a timeout. */
+const TICK_GAP_MS_MAX = 5_000
+/** Each entry forgets the ids that are due, so a tick is needed only in a quiet shard. */
+const EXPIRY_CHECK_MS = 60_000
+
+export interface CoordinatorTools {
+  readonly clock: Clock
+  readonly wallMs: () => number
+  readonly markers: MarkerSender
+  /** Counts what this broker has decided. */
+  readonly outcomes: Record<Outcome, number>
+}
+
+/**
+ * One period in which this broker leads a shard. It needs no barrier before it begins: it acts only on applied entries, and
+ * it learns of the inherited ones when they are applied.
+ */
+export class TransactionCoordinator {
+  readonly machine: TransactionMachine
+  readonly #shard: MachineGroup<TransactionMachine, AppliedCommands>
+  readonly #tools: CoordinatorTools
+  readonly #time: ShardTime
+  /** The serials whose markers are on their way. */
+  readonly #marking = new Set<number>()
+  readonly #marked = new Waiters<number>()
+  /** The serials whose `done` has failed. */
+  readonly #undone = new Set<number>()
+  readonly #check: Alarm
+  readonly #expiryCheck: Ticker
+  #isCheckDue = false
+  #isTicking = false
+  #stoppedAtMs = Infinity
+
+  constructor(shard: MachineGroup<TransactionMachine, AppliedCommands>, tools: CoordinatorTools) {
+    const { machine } = shard
+    this.machine = machine
+    this.#shard = shard
+    this.#tools = tools
+    this.#time = new ShardTime(tools.clock, machine)
+    this.#check = this.#time.alarm(() => this.#checkUnfinished())
+    this.#expiryCheck = new Ticker(tools.clock, EXPIRY_CHECK_MS, async () => {
+      if ((machine.nextExpiryMs ?? Infinity) <= tools.wallMs()) await this.#tick()
+    })
+    this.#expiryCheck.start()
+    for (const state of machine.unfinished.values()) if (isEnding(state)) this.#sendMarkers(state)
+    this.#scheduleCheck()
+  }
+
+  atMs(): number {
+    return this.#time.atMs()
+  }
+
+  applied({ decided }: AppliedCommands): void {
+    for (const { serial, outcome } of decided) {
+      this.#tools.outcomes[outcome]++
+      const state = this.machine.unfinished.get(serial)
+      if (state !== undefined) this.#sendMarkers(state)
+    }
+    this.#scheduleCheck()
+  }
+
+  stop(): void {
+    this.#stoppedAtMs = this.#tools.clock.nowMs()
+    this.#time.stop()
+    this.#expiryCheck.stop()
+  }
+
+  /** Resolves once a quorum has confirmed this leader, so that the machine is not stale. Error: 'no-leader'. */
+  readonly confirm = sharedRun(() => this.#shard.replica.readBarrier())
+
+  async verify(command: Omit<EnlistCommand, 'kind'>): Promise<Verdict> {
+    await this.confirm()
+    return this.machine.verify(command)
+  }
+
+  async holds(transactions: readonly TransactionRef[]): Promise<boolean[]> {
+    await this.confirm()
+    return transactions.map((transaction) => this.machine.holds(transaction))
+  }
+
+  /** Applies a command, and waits for the markers of the id's last transaction. */
+  async run(command: ProducerCommand): Promise<Verdict> {
+    if (command.kind === 'enlist' && typeof this.machine.verify(command) !== 'string') {
+      const verdict = await this.verify(command)
+      if (verdict !== 'not-open') return verdict
+    }
+    const verdict = (await this.#submit(command))!
+    if (typeof verdict === 'string' && verdict !== 'busy') return verdict
+    const isMarked = await this.#awaitMarkers(command.id)
+    if (verdict === 'busy') return isMarked ? (await this.#submit(command))! : 'busy'
+    // A decision holds whether or not its markers have arrived. But a new producer expects to read all that came before it.
+    return command.kind === 'init' && !isMarked ? 'busy' : verdict
+  }
+
+  async #submit(command: TransactionCommand): Promise<Verdict | undefined> {
+    if (this.#stoppedAtMs !== Infinity) throw notLeader(undefined)
+    const { result } = await this.#shard.propose(writeCommands([command]), TRANSACTION_CALL_MS)
+    return result.results[0]
+  }
+
+  /** Returns false if it gave up. */
+  async #awaitMarkers(id: string): Promise<boolean> {
+    const serial = this.machine.get(id)?.serial ?? 0
+    if (this.#marking.has(serial)) await this.#marked.next(serial, MARKERS_WAIT_MS, this.#tools.clock)
+    return !this.#marking.has(serial)
+  }
+
+  #sendMarkers(state: IdState): void {
+    const { serial } = state
+    const { producerId, participants, isCommit } = state.unfinished!
+    const marker = { producerId, serial, isCommit: isCommit!, takesOffset: !isSingle(state) }
+    this.#marking.add(serial)
+    const { markers, clock } = this.#tools
+    // The successor sends the markers again. These go on only for the callers that wait here.
+    const isWanted = () => clock.nowMs() < this.#stoppedAtMs + MARKERS_WAIT_MS
+    markers.send(participants, marker, isWanted, () => {
+      // The waiting callers need not wait for `done` too: their next commands enter the log behind it.
+      void this.#finish(serial)
+      this.#marking.delete(serial)
+      this.#marked.wake(serial)
+    })
+  }
+
+  async #finish(serial: number): Promise<void> {
+    this.#undone.delete(serial)
+    await this.#submit({ kind: 'done', serial }).catch((error: unknown) => {
+      ignoreExpected(error)
+      this.#undone.add(serial)
+    })
+  }
+
+  /** A shard without unfinished transactions has no such timer. */
+  #scheduleCheck(): void {
+    if (this.#isCheckDue || this.machine.unfinished.size === 0) return
+    this.#isCheckDue = true
+    this.#check.setIn(CHECK_MS)
+  }
+
+  #checkUnfinished(): void {
+    const { nextTimeout, now } = this.machine
+    for (const serial of [...this.#undone]) void this.#finish(serial)
+    if (nextTimeout !== undefined && this.atMs() >= Math.min(nextTimeout, now + TICK_GAP_MS_MAX))
+      void this.#tick()
+    this.#isCheckDue = false
+    this.#scheduleCheck()
+  }
+
+  async #tick(): Promise<void> {
+    if (this.#isTicking) return
+    this.#isTicking = true
+    await this.#submit({ kind: 'tick' }).catch(ignoreExpected)
+    this.#isTicking = false
+  }
+}

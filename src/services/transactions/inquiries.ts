@@ -1,0 +1,72 @@
+import { Ticker } from '../../base/time/ticker.ts'
+import type { Node } from '../../replication/node.ts'
+import { ignoreExpected } from '../groups/coordinator/errors.ts'
+import type { Participant, TransactionRef } from '../log/port/transaction.ts'
+import { isParticipant } from './marker-sender.ts'
+
+/** A transaction is asked about if it was already open at the previous sweep. */
+const SWEEP_MS = 5_000
+/** The others wait for a later sweep. */
+const ASKED_MAX = 10_000
+const MARKER_MS = 5_000
+
+/** For each transaction, whether its coordinator has forgotten it for certain. */
+type FindStrays = (transactions: readonly TransactionRef[]) => Promise<readonly boolean[]>
+
+interface Suspect {
+  readonly participant: Participant
+  readonly transaction: TransactionRef
+}
+
+/**
+ * Aborts strays in the participants that this broker leads. A stray is a write that arrived after its marker was forgotten. No
+ * coordinator would end it, so it would block the readers of its partition for ever.
+ */
+export class Inquiries {
+  readonly ticker: Ticker
+  strayCount = 0
+  readonly #node: Pick<Node, 'registry' | 'clock'>
+  readonly #findStrays: FindStrays
+  /** The transactions that were open at the last sweep, and the sweep that first saw them or last asked about them. */
+  #waitingSince = new Map<string, number>()
+  #sweepCount = 0
+
+  constructor(node: Pick<Node, 'registry' | 'clock'>, findStrays: FindStrays) {
+    this.#node = node
+    this.#findStrays = findStrays
+    this.ticker = new Ticker(node.clock, SWEEP_MS, () => this.#sweep())
+  }
+
+  async #sweep(): Promise<void> {
+    const suspects = this.#suspects()
+    if (suspects.length === 0) return
+    const isStray = await this.#findStrays(suspects.map(({ transaction }) => transaction))
+    const aborting = suspects
+      .filter((_, index) => isStray[index])
+      .map(async ({ participant, transaction }) => {
+        // If the transaction has committed meanwhile, its marker is in the log before this one, which then has no effect.
+        await participant.applyMarker({ ...transaction, isCommit: false, takesOffset: false }, MARKER_MS)
+        this.strayCount++
+      })
+    await Promise.all(aborting.map((each) => each.catch(ignoreExpected)))
+  }
+
+  #suspects(): Suspect[] {
+    const sweep = ++this.#sweepCount
+    const before = this.#waitingSince
+    const waiting = (this.#waitingSince = new Map())
+    const old: (Suspect & { key: string; since: number })[] = []
+    for (const participant of this.#node.registry.partitions()) {
+      if (!participant.replica.isLeader || !isParticipant(participant)) continue
+      for (const { producerId, serial } of participant.openTransactions()) {
+        const key = `${participant.replica.group} ${producerId} ${serial}`
+        const since = before.get(key)
+        waiting.set(key, since ?? sweep)
+        if (since !== undefined) old.push({ participant, transaction: { producerId, serial }, key, since })
+      }
+    }
+    const asked = old.sort((a, b) => a.since - b.since).slice(0, ASKED_MAX)
+    for (const { key } of asked) waiting.set(key, sweep)
+    return asked
+  }
+}

@@ -1,0 +1,123 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { Table } from '../../../replication/replica/table.ts'
+import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
+import { ownerName, Room, type Owner } from './room.ts'
+
+/** The first letter of each id. It keeps Kafka's ids apart from those of the transactions of one call. */
+export const ID_PREFIX = { kafka: 'k', single: 's' } as const
+
+/** A transaction that is open, or whose markers are on their way. */
+export interface Unfinished {
+  /** The id may get another producer id before the markers are applied. */
+  readonly producerId: number
+  readonly participants: readonly GroupId[]
+  readonly startedAtMs: number
+  /** In shard time. */
+  readonly deadline: number
+  /** Undefined while it is open. */
+  readonly isCommit?: boolean | undefined
+}
+
+/** What a shard knows about one id. It is immutable, and stored as JSON. */
+export interface IdState extends ProducerEpoch {
+  readonly id: string
+  readonly owner: Owner
+  /** The `freshId` of the latest `init` or `begin`. */
+  readonly request: number
+  readonly timeoutMs: number
+  readonly usedAtMs: number
+  /** Of the latest transaction, or 0. */
+  readonly serial: number
+  readonly unfinished?: Unfinished | undefined
+  /** The latest outcome since `init`, and who asked for it. After a timeout, nobody did. */
+  readonly last?: { readonly isCommit: boolean; readonly by?: ProducerEpoch | undefined } | undefined
+  /** The producer that may not have learned of the current epoch, although no other has replaced it. */
+  readonly previous?: ProducerEpoch | undefined
+  readonly fingerprint?: string | undefined
+  readonly receipts?: string | undefined
+}
+
+export function isSingle({ id }: Pick<IdState, 'id'>): boolean {
+  return id.startsWith(ID_PREFIX.single)
+}
+
+export function isOpen(state: IdState): state is IdState & { readonly unfinished: Unfinished } {
+  return state.unfinished !== undefined && state.unfinished.isCommit === undefined
+}
+
+export function isEnding(state: IdState): boolean {
+  return state.unfinished?.isCommit !== undefined
+}
+
+const STATE_BYTES = 400
+const PARTICIPANT_BYTES = 32
+
+/** An estimate of its memory. */
+export function stateBytes({ id, owner, unfinished, receipts = '' }: IdState): number {
+  const participantBytes = PARTICIPANT_BYTES * (unfinished?.participants.length ?? 0)
+  return STATE_BYTES + id.length + owner[0].length + owner[1].length + participantBytes + receipts.length
+}
+
+/** Equal times are ordered by id, so that a restored replica picks the same ids as the others. */
+const byTime = () => new DeadlineHeap<string>((a, b) => (a < b ? -1 : 1))
+
+/** The ids of one shard, with their indexes. */
+export class IdTable extends Table<string, IdState> {
+  readonly room = new Room()
+  /** By serial. */
+  readonly unfinished = new Map<number, IdState>()
+  /** The open transactions, in shard time. */
+  readonly timeouts = byTime()
+  /** The ids without a transaction, in epoch milliseconds. */
+  readonly expiries = byTime()
+  /** Those of them that are Kafka's, by owner and by their last use. */
+  readonly #idle = new Map<string, DeadlineHeap<string>>()
+
+  constructor(tag: number) {
+    super({
+      tag,
+      keyBytes: (id) => Buffer.from(id),
+      encode: (state) => Buffer.from(JSON.stringify(state)),
+      decode({ value }) {
+        const state = JSON.parse(asBuffer(value!).toString()) as IdState
+        return [state.id, state]
+      },
+    })
+  }
+
+  /** Of the owner's transactional ids. */
+  longestIdle(owner: Owner): IdState | undefined {
+    const id = this.#idle.get(ownerName(owner))?.first
+    return id === undefined ? undefined : this.get(id)
+  }
+
+  protected override reindex(before: IdState | undefined, after: IdState | undefined): void {
+    if (before !== undefined) this.#remove(before)
+    if (after !== undefined) this.#add(after)
+  }
+
+  #add(state: IdState): void {
+    const { id, owner, usedAtMs } = state
+    this.room.add(owner, stateBytes(state))
+    if (isOpen(state)) this.timeouts.set(id, state.unfinished.deadline)
+    if (state.unfinished !== undefined) return void this.unfinished.set(state.serial, state)
+    if (isSingle(state)) return this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.receiptsMs)
+    this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.idleIdMs)
+    const idle = this.#idle.get(ownerName(owner)) ?? byTime()
+    idle.set(id, usedAtMs)
+    this.#idle.set(ownerName(owner), idle)
+  }
+
+  #remove(state: IdState): void {
+    const { id, owner } = state
+    this.room.add(owner, -stateBytes(state))
+    this.unfinished.delete(state.serial)
+    this.timeouts.delete(id)
+    this.expiries.delete(id)
+    const idle = this.#idle.get(ownerName(owner))
+    idle?.delete(id)
+    if (idle?.size === 0) this.#idle.delete(ownerName(owner))
+  }
+}

@@ -1,0 +1,36 @@
+/** The `group` and the `caller` of a `Holder`. */
+export type Owner = readonly [group: string, caller: string]
+
+/** For each shard. Replicas must agree on it, so a change needs a feature level. */
+export const ROOM_BYTES = 32 * 1024 * 1024
+/** The part that one owner may take of what the others have left. So a greedy one always leaves room for the next. */
+const SHARE = 7 / 8
+
+/** Counts the memory of a shard's rows by owner. Like a pool, it compares groups first, and then their callers. */
+export class Room {
+  readonly #bytes = new Map<string, number>()
+  #total = 0
+
+  add([group, caller]: Owner, bytes: number): void {
+    this.#total += bytes
+    for (const name of [group, ownerName([group, caller])]) {
+      const sum = this.#of(name) + bytes
+      if (sum === 0) this.#bytes.delete(name)
+      else this.#bytes.set(name, sum)
+    }
+  }
+
+  fits(owner: Owner, bytes: number): boolean {
+    const [ofGroup, own] = [this.#of(owner[0]), this.#of(ownerName(owner))]
+    const forGroup = SHARE * (ROOM_BYTES - (this.#total - ofGroup))
+    return own + bytes <= SHARE * (forGroup - (ofGroup - own))
+  }
+
+  #of(name: string): number {
+    return this.#bytes.get(name) ?? 0
+  }
+}
+
+export function ownerName(owner: Owner): string {
+  return owner.join('\n')
+}

@@ -1,0 +1,322 @@
+import { fromBytes, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import {
+  ENTRY_KIND,
+  type Entry,
+  type Row,
+  type StateMachine,
+} from '../../../replication/replica/state-machine.ts'
+import { readCommands } from '../../../replication/shards/command-entries.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
+import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
+import {
+  TRANSACTION_COMMANDS,
+  type BeginCommand,
+  type EndCommand,
+  type EnlistCommand,
+  type Granted,
+  type InitCommand,
+  type RefusalCause,
+  type TransactionCommand,
+  type Verdict,
+} from './commands.ts'
+import { IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from './id-table.ts'
+
+/** Kafka's epochs have 16 bits with a sign. The last one is kept for a timeout, which cannot draw a new producer id. */
+export const EPOCH_MAX = 32_766
+/** An owner without room loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
+const EVICTABLE_MS = 10 * 60_000
+const EXPIRIES_PER_ENTRY = 1_000
+
+/** The first bytes of the rows' keys. They are stored on disk: do not change them. */
+const TAGS = { counters: 1, ids: 2 }
+const COUNTERS = struct<{ now: number; serial: number }>({ now: u64, serial: u64 })
+
+export type Outcome = 'committed' | 'aborted' | 'timed-out'
+
+export interface AppliedCommands {
+  /** One for each command. Only a `ProducerCommand` has a verdict. */
+  readonly results: readonly (Verdict | undefined)[]
+  /** The transactions that now need their markers. */
+  readonly decided: readonly { readonly serial: number; readonly outcome: Outcome }[]
+}
+
+/** The replicated state of one shard of transactions. See ../DESIGN.md. */
+export class TransactionMachine implements StateMachine<AppliedCommands> {
+  readonly #ids = new IdTable(TAGS.ids)
+  #now = 0
+  #wallMs = 0
+  #serial = 0
+  #isChanged = false
+  #decided: { serial: number; outcome: Outcome }[] = []
+
+  /** The shard time of the last entry, in milliseconds. */
+  get now(): number {
+    return this.#now
+  }
+
+  /** The shard time at which a `tick` aborts a transaction. */
+  get nextTimeout(): number | undefined {
+    return this.#ids.timeouts.firstMs
+  }
+
+  /** The epoch time at which a `tick` forgets an id. */
+  get nextExpiryMs(): number | undefined {
+    return this.#ids.expiries.firstMs
+  }
+
+  /** By serial. */
+  get unfinished(): ReadonlyMap<number, IdState> {
+    return this.#ids.unfinished
+  }
+
+  get idCount(): number {
+    return this.#ids.size
+  }
+
+  get(id: string): IdState | undefined {
+    return this.#ids.get(id)
+  }
+
+  states(): Iterable<IdState> {
+    return this.#ids.values()
+  }
+
+  /** Whether a marker for this transaction will still be sent. */
+  holds({ producerId, serial }: TransactionRef): boolean {
+    return this.unfinished.get(serial)?.unfinished?.producerId === producerId
+  }
+
+  /** What `enlist` would return if it need not add anything. */
+  verify({ id, participants, ...producer }: Omit<EnlistCommand, 'kind'>): Verdict {
+    const state = this.#current(id, producer)
+    if (typeof state === 'string') return state
+    return isOpen(state) && missingFrom(state, participants).length === 0 ? granted(state) : 'not-open'
+  }
+
+  apply({ kind, body }: Pick<Entry, 'kind' | 'body'>): AppliedCommands {
+    if (kind !== ENTRY_KIND.DATA) return { results: [], decided: [] }
+    const { at, wallMs, commands } = readCommands<TransactionCommand>(body, 'transaction', (each) =>
+      Object.hasOwn(TRANSACTION_COMMANDS, each),
+    )
+    this.#now = Math.max(this.#now, at)
+    this.#wallMs = wallMs
+    this.#isChanged = true
+    this.#decided = []
+    this.#passTime()
+    return { results: commands.map((command) => this.#execute(command)), decided: this.#decided }
+  }
+
+  takeRows(): readonly Row[] {
+    if (!this.#isChanged) return []
+    this.#isChanged = false
+    return [this.#countersRow(), ...this.#ids.takeRows()]
+  }
+
+  allRows(): Iterable<Row> {
+    return startingWith(this.#countersRow(), this.#ids.allRows())
+  }
+
+  restore(rows: readonly Row[]): void {
+    const counters = rows.find(({ key }) => key[0] === TAGS.counters)?.value
+    const { now, serial } = counters === undefined ? { now: 0, serial: 0 } : fromBytes(COUNTERS, counters)
+    this.#now = now
+    this.#serial = serial
+    this.#isChanged = false
+    this.#ids.restore(rows)
+  }
+
+  #countersRow(): Row {
+    const value = toBytes(COUNTERS, { now: this.#now, serial: this.#serial })
+    return { key: Buffer.of(TAGS.counters), value }
+  }
+
+  #passTime(): void {
+    const ids = this.#ids
+    for (const id of ids.timeouts.takeDue(this.#now)) {
+      const state = ids.get(id)!
+      // The producer does not know of the abort. With its old epoch it would commit the rest of its work as a new transaction.
+      const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
+      this.#save({ ...this.#decide(state, 'timed-out'), ...fenced })
+    }
+    for (
+      let count = 0;
+      count < EXPIRIES_PER_ENTRY && (this.nextExpiryMs ?? Infinity) <= this.#wallMs;
+      count++
+    )
+      ids.delete(ids.expiries.first!)
+  }
+
+  #execute(command: TransactionCommand): Verdict | undefined {
+    switch (command.kind) {
+      case 'init':
+        return this.#init(command)
+      case 'begin':
+        return this.#begin(command)
+      case 'enlist':
+        return this.#enlist(command)
+      case 'end':
+        return this.#end(command)
+      case 'done':
+        this.#finish(command.serial)
+        return undefined
+      case 'recover':
+        // Participants reject the serials that the lost entries gave out. No shard begins 1,000 transactions in a millisecond.
+        this.#serial = Math.max(this.#serial, this.#wallMs * 1_000)
+        return undefined
+      case 'tick':
+        return undefined
+    }
+  }
+
+  #init({ id, owner, timeoutMs, freshId, previous }: InitCommand): Verdict {
+    const state = this.get(id)
+    const fields = { id, owner, timeoutMs, request: freshId, usedAtMs: 0, previous, last: undefined }
+    if (state === undefined) {
+      const created = { ...fields, producerId: freshId, epoch: 0, serial: 0 }
+      return this.#makeRoom(created) ? this.#save(created) : 'no-room'
+    }
+    if (state.request === freshId) return granted(state)
+    if (previous !== undefined && !isSame(previous, state)) {
+      if (!isSame(previous, state.previous)) return 'fenced'
+      // The epoch was raised for this producer already. Raising it again would let a late request fence that producer.
+      if (state.epoch <= EPOCH_MAX) return granted(state)
+    }
+    // The id is charged to its latest user. One without room may still take it over.
+    const keeper = this.#ids.room.fits(owner, stateBytes(state)) ? owner : state.owner
+    const aborted = isOpen(state) ? this.#decide(state, 'aborted') : state
+    return this.#save({ ...aborted, ...fields, owner: keeper, ...nextEpoch(state, freshId) })
+  }
+
+  #begin({ id, owner, freshId, participants, fingerprint }: BeginCommand): Verdict {
+    const state = this.get(id)
+    if (state !== undefined) {
+      const isCommitted = state.last?.isCommit === true
+      if ((isCommitted || isOpen(state)) && state.fingerprint !== fingerprint) return 'key-reused'
+      if (isCommitted) return { ...granted(state), receipts: state.receipts ?? '' }
+      if (state.request === freshId) return isOpen(state) ? granted(state) : 'not-open'
+      if (isOpen(state)) this.#save({ ...this.#decide(state, 'aborted'), last: { isCommit: false } })
+      if (state.unfinished !== undefined) return 'busy'
+    }
+    const timeoutMs = TRANSACTION_LIMITS.singleTimeoutMs
+    const producer = { producerId: freshId, epoch: 0, request: freshId }
+    return this.#add({ id, owner, ...producer, timeoutMs, usedAtMs: 0, serial: 0, fingerprint }, participants)
+  }
+
+  #enlist({ id, participants, ...producer }: EnlistCommand): Verdict {
+    const state = this.#current(id, producer)
+    if (typeof state === 'string') return state
+    return isEnding(state) ? 'busy' : this.#add(state, participants)
+  }
+
+  /** Begins a transaction if none is open. */
+  #add(state: IdState, wanted: readonly GroupId[]): Verdict {
+    const { producerId, timeoutMs } = state
+    const open = state.unfinished ?? {
+      producerId,
+      participants: [],
+      startedAtMs: this.#wallMs,
+      deadline: this.#now + timeoutMs,
+    }
+    const participants = [...open.participants, ...missingFrom(state, wanted)]
+    if (participants.length > TRANSACTION_LIMITS.participants) return 'too-many-participants'
+    const serial = state.unfinished === undefined ? this.#serial + 1 : state.serial
+    const grown = { ...state, serial, unfinished: { ...open, participants } }
+    if (!this.#makeRoom(grown)) return 'no-room'
+    this.#serial = Math.max(this.#serial, serial)
+    return this.#save(grown)
+  }
+
+  #end(command: EndCommand): Verdict {
+    const { id, serial, isCommit, freshId, receipts } = command
+    const state = this.get(id)
+    if (state === undefined) return 'unknown-producer'
+    const isStale = serial !== undefined && serial !== state.serial
+    if (isStale && isSingle(state)) return 'stale'
+    const current = this.#current(id, command)
+    const hasEnded = isSame(command, state.last?.by)
+    if (typeof current === 'string') return hasEnded ? repeated(state, isCommit) : current
+    if (isStale) return 'stale'
+    // Under protocol 2, a producer may abort although none of its writes has arrived. The new epoch fences them.
+    const isEmptyAbort = serial === undefined && !isCommit
+    if (!isOpen(state) && !isEmptyAbort) return hasEnded ? repeated(state, isCommit) : 'not-open'
+    const by = pairOf(command)
+    const decided = isOpen(state) ? this.#decide(state, isCommit ? 'committed' : 'aborted') : state
+    const raised = serial === undefined && { ...nextEpoch(state, freshId), previous: by }
+    return this.#save({ ...decided, ...raised, last: { isCommit, by }, receipts })
+  }
+
+  #finish(serial: number): void {
+    const state = this.unfinished.get(serial)
+    if (state === undefined || isOpen(state)) return
+    const { last, fingerprint } = state
+    // A transaction of one call is kept only if its caller or a retry may still ask for the outcome.
+    const isAskedFor = last?.by === undefined || (last.isCommit && fingerprint !== undefined)
+    if (isSingle(state) && !isAskedFor) this.#ids.delete(state.id)
+    else this.#save({ ...state, unfinished: undefined })
+  }
+
+  /** The state of the id, if the producer has its current epoch. */
+  #current(id: string, producer: ProducerEpoch): IdState | RefusalCause {
+    const state = this.get(id)
+    if (state === undefined) return 'unknown-producer'
+    if (isSame(producer, state) && state.epoch <= EPOCH_MAX) return state
+    const isKnown = [state, state.previous].some((each) => each?.producerId === producer.producerId)
+    return isKnown ? 'fenced' : 'unknown-producer'
+  }
+
+  #decide(state: IdState, outcome: Outcome): IdState {
+    this.#decided.push({ serial: state.serial, outcome })
+    return { ...state, unfinished: { ...state.unfinished!, isCommit: outcome === 'committed' } }
+  }
+
+  /** Whether the owner may store this state in place of the id's present one. */
+  #makeRoom(state: IdState): boolean {
+    const ids = this.#ids
+    const before = ids.get(state.id)
+    const bytes = stateBytes(state) - (before === undefined ? 0 : stateBytes(before))
+    while (bytes > 0 && !ids.room.fits(state.owner, bytes)) {
+      const idle = ids.longestIdle(state.owner)
+      if (idle === undefined || this.#wallMs - idle.usedAtMs < EVICTABLE_MS) return false
+      if (idle.id === state.id) this.#save(idle)
+      else ids.delete(idle.id)
+    }
+    return true
+  }
+
+  #save(state: IdState): Granted {
+    this.#ids.set(state.id, { ...state, usedAtMs: this.#wallMs })
+    return granted(state)
+  }
+}
+
+function granted({ producerId, epoch, serial }: IdState): Granted {
+  return { producerId, epoch, serial }
+}
+
+function repeated(state: IdState, isCommit: boolean): Verdict {
+  return state.last?.isCommit === isCommit ? granted(state) : 'not-open'
+}
+
+function pairOf({ producerId, epoch }: ProducerEpoch): ProducerEpoch {
+  return { producerId, epoch }
+}
+
+function isSame(one: ProducerEpoch, other: ProducerEpoch | undefined): boolean {
+  return one.producerId === other?.producerId && one.epoch === other.epoch
+}
+
+function nextEpoch({ producerId, epoch }: ProducerEpoch, freshId: number): ProducerEpoch {
+  return epoch < EPOCH_MAX ? { producerId, epoch: epoch + 1 } : { producerId: freshId, epoch: 0 }
+}
+
+function missingFrom({ unfinished }: IdState, wanted: readonly GroupId[]): GroupId[] {
+  const missing = new Set(wanted)
+  for (const participant of unfinished?.participants ?? []) missing.delete(participant)
+  return [...missing]
+}
+
+function* startingWith(first: Row, rest: Iterable<Row>): Generator<Row> {
+  yield first
+  yield* rest
+}

@@ -1,0 +1,239 @@
+import { createHash } from 'node:crypto'
+import { hasCode, SynodError } from '../../base/errors.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import { WorkQueue } from '../../base/pools/work-queue.ts'
+import { isInternalTopic, type PartitionPlacement } from '../../base/topic.ts'
+import type { Node } from '../../replication/node.ts'
+import type { Call } from '../../replication/routing/call.ts'
+import { ignoreExpected } from '../groups/coordinator/errors.ts'
+import type { TransactionRef } from '../log/port/transaction.ts'
+import { TRANSACTION_CALL_MS } from './coordinator.ts'
+import type { Granted, ProducerCommand, Verdict } from './machine/commands.ts'
+import { ID_PREFIX } from './machine/id-table.ts'
+import type {
+  BeginRequest,
+  EndRequest,
+  InitRequest,
+  ProducerEpoch,
+  SingleTransaction,
+  TransactionalProducer,
+  Transactions,
+  TransactionStatus,
+  TransactionSummary,
+} from './port/transactions.ts'
+import { refusalError, unconfirmedTransaction } from './refusals.ts'
+import { defineShardCalls, type ShardCalls } from './shard-calls.ts'
+
+/** It decides where an id is stored, so it can never change. */
+export const TRANSACTION_SHARDS = 6
+/** For each shard. */
+const QUEUE = { runningMax: 512, capacity: 20_000, unit: 'places for calls that wait for a coordinator' }
+const QUEUED_MS_MAX = 5_000
+
+type Placements = readonly PartitionPlacement[]
+
+export interface ShardLookup {
+  /** Creates the shards on first use. */
+  create(): Promise<Placements>
+  /** Empty until then. */
+  find(): Promise<Placements>
+  requireWritable(): void
+}
+
+/** Finds the shard of an id, and runs calls at its coordinator. */
+export class TransactionRouter implements Transactions {
+  readonly queues = Array.from(
+    { length: TRANSACTION_SHARDS },
+    (_, shard) => new WorkQueue({ ...QUEUE, name: `transaction-calls-${shard}` }),
+  )
+  readonly #node: Node
+  readonly #shards: ShardLookup
+  readonly #calls: ShardCalls
+
+  constructor(node: Node, shards: ShardLookup) {
+    this.#node = node
+    this.#shards = shards
+    this.#calls = defineShardCalls(node)
+  }
+
+  newProducerId(): number {
+    return 1 + Number(sha256(this.#node.newId()).readBigUInt64BE() >> 12n)
+  }
+
+  async coordinatorOf(id: string): Promise<BrokerId | undefined> {
+    const shards = await this.#shards.create()
+    return this.#node.router.leaderOf(shards[shardOfId(ID_PREFIX.kafka + id)]!.group)
+  }
+
+  async init({ id, timeoutMs, previous, holder }: InitRequest): Promise<ProducerEpoch> {
+    const fields = { ...this.#withFreshId(ID_PREFIX.kafka + id), owner: ownerOf(holder) }
+    const { producerId, epoch } = accept(
+      await this.#run({ kind: 'init', ...fields, timeoutMs, previous }, holder),
+    )
+    return { producerId, epoch }
+  }
+
+  async enlist(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef> {
+    const command = { kind: 'enlist', ...fieldsOf(producer), participants } as const
+    return refOf(accept(await this.#run(command, producer.holder)))
+  }
+
+  async verify(producer: TransactionalProducer, participants: readonly GroupId[]): Promise<TransactionRef> {
+    const request = { ...fieldsOf(producer), participants }
+    const verdict = await this.#ask(shardOfId(request.id), this.#calls.verify, request, producer.holder)
+    return refOf(accept(verdict ?? 'unknown-producer'))
+  }
+
+  async end(producer: TransactionalProducer, { isCommit, serial }: EndRequest): Promise<ProducerEpoch> {
+    const fields = fieldsOf(producer)
+    const command = { kind: 'end', ...fields, ...this.#withFreshId(fields.id), isCommit, serial } as const
+    const { producerId, epoch } = accept(await this.#run(command, producer.holder))
+    return { producerId, epoch }
+  }
+
+  async begin({
+    idempotency,
+    participants,
+    holder,
+  }: BeginRequest): Promise<SingleTransaction | { receipts: string }> {
+    const name = idempotency?.key ?? this.#node.newId()
+    const request = this.#withFreshId(ID_PREFIX.single + digestText(sha256(name)))
+    const fingerprint = idempotency && digestText(idempotency.fingerprint)
+    const command = { kind: 'begin', ...request, owner: ownerOf(holder), participants, fingerprint } as const
+    const { receipts, ...begun } = accept(await this.#run(command, holder))
+    if (receipts !== undefined) return { receipts }
+    const end = (isCommit: boolean, text?: string) =>
+      this.#run({ kind: 'end', ...request, ...begun, isCommit, receipts: text }, holder)
+    return {
+      transaction: refOf(begun),
+      async commit(text) {
+        const verdict = await end(true, idempotency && text)
+        if (typeof verdict !== 'string') return
+        // Without a key, the shard forgets a transaction when it is done. This may have been a repetition of its commit.
+        const isForgotten =
+          idempotency === undefined && (verdict === 'unknown-producer' || verdict === 'stale')
+        throw isForgotten ? unconfirmedTransaction() : refusalError('not-open')
+      },
+      abort: async () => void (await end(false).catch(ignoreExpected)),
+    }
+  }
+
+  async describe(id: string, holder: Holder): Promise<TransactionStatus | undefined> {
+    const key = ID_PREFIX.kafka + id
+    const found = await this.#ask(shardOfId(key), this.#calls.describe, key, holder)
+    if (found === undefined) return undefined
+    const { participants, ...status } = found
+    const partitions = participants.flatMap((participant) => {
+      const placed = this.#node.metadata.partition(participant)
+      if (placed === undefined || isInternalTopic(placed.topic.name)) return []
+      return { topic: placed.topic.name, partition: placed.placement.partition }
+    })
+    return { ...status, partitions }
+  }
+
+  async list(scope: 'all' | 'led', holder: Holder): Promise<readonly TransactionSummary[]> {
+    const { router, self } = this.#node
+    // A shard without a leader is in every scope, so that the call fails instead of leaving its ids out.
+    const shards = (await this.#shards.find()).filter(
+      ({ group }) =>
+        scope === 'all' || !router.reachesLeader(group) || router.leaderOf(group) === self.broker,
+    )
+    const lists: TransactionSummary[][] = []
+    for (const shard of shards) {
+      let parts: number | undefined
+      for (let part = 0; part < (parts ?? 1); part++) {
+        const reply = await this.#call(shard, this.#calls.list, { part, parts }, holder)
+        lists.push(reply.summaries)
+        parts = reply.parts
+      }
+    }
+    return lists.flat()
+  }
+
+  /** For each transaction, whether its coordinator has forgotten it. One that cannot be asked has not. */
+  async findStrays(transactions: readonly TransactionRef[]): Promise<boolean[]> {
+    const strays = new Set<TransactionRef>()
+    const ask = async (shard: PartitionPlacement) => {
+      const own = transactions.filter(({ producerId }) => producerId % TRANSACTION_SHARDS === shard.partition)
+      if (own.length === 0) return
+      const isHeld = await this.#node.router.atLeader(shard, this.#calls.holds, own, TRANSACTION_CALL_MS)
+      for (const [index, transaction] of own.entries()) if (!isHeld[index]) strays.add(transaction)
+    }
+    const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
+    await Promise.all(shards.map((shard) => ask(shard).catch(ignoreExpected)))
+    return transactions.map((transaction) => strays.has(transaction))
+  }
+
+  /** A producer id is a multiple of the number of shards, plus its shard. That is how an inquiry finds the coordinator. */
+  #withFreshId(id: string): { readonly id: string; readonly freshId: number } {
+    const random = this.newProducerId() + TRANSACTION_SHARDS
+    return { id, freshId: random - (random % TRANSACTION_SHARDS) + shardOfId(id) }
+  }
+
+  async #run(command: ProducerCommand, holder: Holder): Promise<Verdict> {
+    this.#shards.requireWritable()
+    const shards = await this.#shards.create()
+    return this.#call(shards[shardOfId(command.id)]!, this.#calls.run, command, holder)
+  }
+
+  /** Undefined if there are no shards yet. */
+  async #ask<Request, Reply>(index: number, call: Call<Request, Reply>, request: Request, holder: Holder) {
+    const shard = (await this.#shards.find())[index]
+    return shard && this.#call(shard, call, request, holder)
+  }
+
+  async #call<Request, Reply>(
+    shard: PartitionPlacement,
+    call: Call<Request, Reply>,
+    request: Request,
+    holder: Holder,
+  ): Promise<Reply> {
+    const { router, clock } = this.#node
+    const send = () => router.atLeader(shard, call, request, TRANSACTION_CALL_MS, { holder })
+    try {
+      return await this.queues[shard.partition]!.run(holder, send, {
+        clock,
+        ms: QUEUED_MS_MAX,
+        error: queueFull,
+      })
+    } catch (error) {
+      throw hasCode(error, 'outcome-unknown') ? unconfirmedTransaction(error) : error
+    }
+  }
+}
+
+/** The result must never change, because it decides where an id is stored. */
+function shardOfId(id: string): number {
+  return sha256(id).readUInt32BE() % TRANSACTION_SHARDS
+}
+
+function sha256(text: string): Buffer {
+  return createHash('sha256').update(text).digest()
+}
+
+function digestText(digest: Uint8Array): string {
+  return Buffer.from(digest.subarray(0, 18)).toString('base64')
+}
+
+function ownerOf({ group, caller }: Holder): readonly [string, string] {
+  return [group, caller]
+}
+
+function fieldsOf({ id, producerId, epoch }: TransactionalProducer) {
+  return { id: ID_PREFIX.kafka + id, producerId, epoch }
+}
+
+function refOf({ producerId, serial }: TransactionRef): TransactionRef {
+  return { producerId, serial }
+}
+
+function accept(verdict: Verdict): Granted {
+  if (typeof verdict === 'string') throw refusalError(verdict)
+  return verdict
+}
+
+function queueFull(): SynodError {
+  const detail = 'Too many calls are waiting for the coordinator of this transaction.'
+  return new SynodError('overloaded', detail, { retryAfterMs: 1_000 })
+}
