@@ -56,6 +56,12 @@ service:
 # The URL at which clients reach one broker, such as https://log$(SYNOD_BROKER_ID).example.org. Default: the pod's DNS name.
 publicUrl: ''
 
+# Port 9092 for Kafka clients, with the same certificate and keys (docs/kafka.md).
+kafka:
+  enabled: false
+  # The host:port at which they reach one broker, such as log$(SYNOD_BROKER_ID).example.org:9092. Default: the host of publicUrl.
+  advertised: ''
+
 # Lets the Prometheus Operator collect the brokers' metrics.
 podMonitor:
   enabled: false

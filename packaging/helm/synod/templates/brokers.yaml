@@ -67,6 +67,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SYNOD_PUBLIC_URL
               value: {{ .Values.publicUrl | default (printf "https://%s-$(SYNOD_BROKER_ID).%s:8080" .Release.Name (include "synod.domain" .)) | quote }}
+            {{- if .Values.kafka.enabled }}
+            - { name: SYNOD_KAFKA_PORT, value: '9092' }
+            - { name: SYNOD_KAFKA_ADVERTISED, value: {{ .Values.kafka.advertised | quote }} }
+            {{- end }}
             {{- if not .Values.settings.clusterId }}
             # The Job writes this ConfigMap once the cluster has formed. Kubernetes reads it at each start of the container.
             - name: SYNOD_CLUSTER_ID
@@ -82,6 +86,9 @@ spec:
             - { name: public, containerPort: 8080 }
             - { name: internal, containerPort: 9080 }
             - { name: management, containerPort: 9090 }
+            {{- if .Values.kafka.enabled }}
+            - { name: kafka, containerPort: 9092 }
+            {{- end }}
           # Only /livez may restart a pod. The other probes also fail when other brokers are missing.
           startupProbe: { httpGet: { path: /livez, port: management }, periodSeconds: 5, failureThreshold: 360 }
           livenessProbe: { httpGet: { path: /livez, port: management }, timeoutSeconds: 5 }

@@ -12,6 +12,9 @@ spec:
   selector: {{- include "synod.selector" . | nindent 4 }}
   ports:
     - { name: public, port: 8080, targetPort: public, appProtocol: https }
+    {{- if .Values.kafka.enabled }}
+    - { name: kafka, port: 9092, targetPort: kafka }
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -27,3 +30,6 @@ spec:
     - { name: public, port: 8080 }
     - { name: internal, port: 9080 }
     - { name: management, port: 9090 }
+    {{- if .Values.kafka.enabled }}
+    - { name: kafka, port: 9092 }
+    {{- end }}
