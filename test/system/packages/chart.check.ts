@@ -46,6 +46,7 @@ const OTHER_VALUES = [
   ...[
     `replicas=5,oneBrokerPerNode=false,storage.className=fast,podAnnotations.team=a,podLabels.team=b,image.digest=${DIGEST}`,
     'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
+    'kafka.enabled=true,kafka.advertised=log.example.org:9092',
     'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
     'extraVolumes[0].name=more,extraVolumes[0].secret.secretName=more,extraVolumeMounts[0].name=more,extraVolumeMounts[0].mountPath=/more',
     'extraContainers[0].name=side,extraInitContainers[0].name=first,service.loadBalancerSourceRanges[0]=10.0.0.0/8',

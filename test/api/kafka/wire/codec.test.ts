@@ -25,7 +25,9 @@ function decode({ name, side, version }: MessageKind, frame: Buffer): object {
 function only(given: unknown, decoded: unknown): unknown {
   if (Array.isArray(given)) return (decoded as unknown[]).map((each, index) => only(given[index], each))
   if (given === null || typeof given !== 'object' || given instanceof Buffer) return decoded
-  return Object.fromEntries(Object.entries(given).map(([name, value]) => [name, only(value, Reflect.get(decoded!, name))]))
+  return Object.fromEntries(
+    Object.entries(given).map(([name, value]) => [name, only(value, Reflect.get(decoded!, name))]),
+  )
 }
 
 test('every version of every message is read as it was written', () => {
@@ -73,10 +75,12 @@ test('"no limit" survives as 2^63−1', () => {
 test('frames are found wherever the chunks end', () => {
   const random = new Random(3)
   const frames = Array.from({ length: 200 }, (_, index) => Buffer.alloc(random.pick([0, 1, 5, 3_000]), index))
-  const bytes = Buffer.concat(frames.flatMap((frame) => [Buffer.of(0, 0, frame.length >> 8, frame.length), frame]))
+  const bytes = Buffer.concat(
+    frames.flatMap((frame) => [Buffer.of(0, 0, frame.length >> 8, frame.length), frame]),
+  )
   const splitter = new FrameSplitter()
   const found = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     splitter.add(bytes.subarray(at, (at += random.pick([1, 2, 3, 700, 3_003, 9_000]))))
     while (splitter.hasFrame) found.push(splitter.take())
   }
