@@ -1,6 +1,4 @@
-import { requireLevel } from '../../base/errors.ts'
 import type { ConsumerGroups, GroupRef } from './port/groups.ts'
-import { GROUP_RULES_LEVEL } from './port/settings.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import type { GroupKey } from './coordinator/leadership.ts'
 import { decodeToken } from './delivery-token.ts'
@@ -26,7 +24,6 @@ export function transactionAcks(shards: ShardRouter): Pick<ConsumerGroups, 'part
 }
 
 async function stageAtCoordinator({ leadership }: Coordinator, [key, fields]: StageCall): Promise<void> {
-  requireLevel(leadership.machine.level, GROUP_RULES_LEVEL, 'A transaction')
   const { group, topic } = await leadership.reach(key)
   // No lease limits the offsets that a member names.
   const named = fields.runs === undefined ? (fields.done ?? []) : []

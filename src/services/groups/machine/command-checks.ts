@@ -172,6 +172,7 @@ export const COMMAND_SHAPES: {
       }),
     ),
     mayCreate: flag,
+    transaction: optional(transaction),
   },
   unstore: {
     name: groupName,

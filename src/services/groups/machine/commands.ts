@@ -146,7 +146,7 @@ export interface CommitCommand extends ToGroup<'commit'>, WorkerReport, MemberCo
   readonly member: string
 }
 
-/** Acknowledges records if the transaction commits. A transaction names each holder once, so a second command is a repetition. */
+/** Acknowledges records if the transaction commits. */
 export interface StageCommand extends ToGroup<'stage'> {
   readonly transaction: TransactionRef
   /** The id of a delivery, or the fence of a member. */

@@ -67,14 +67,15 @@ function assemble(stored: readonly Row[]) {
     stored.filter((row) => !isStagingRow(row)),
   )
   const admin = new ConsumerGroupAdmin(state, { queue, ordered: partitions })
+  const kafka = new KafkaMachine(state, admin, partitions)
   return {
     state,
     partitions,
     backlogs,
     rows,
-    staging: new Staging(state, partitions, { queue, ordered }, stored),
+    staging: new Staging(state, partitions, { queue, ordered, kafka: kafka.offsets }, stored),
     admin,
-    kafka: new KafkaMachine(state, admin, partitions),
+    kafka,
     actions: new RecordActions(state, queue, partitions),
     membership: new GroupMembership(state, partitions),
     leases: { queue: new QueueLeases(state, backlogs), ordered },
@@ -242,7 +243,10 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       return {}
     }
     if (isKafkaCommand(command)) {
-      const result = kafka.execute(command)
+      const result =
+        command.kind === 'store' && command.transaction !== undefined
+          ? this.#parts.staging.stageOffsets(command, command.transaction)
+          : kafka.execute(command)
       membership.rebalancePending()
       return result
     }
@@ -284,7 +288,12 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       case 'alter': {
         const { revision } = group
         const result = admin.alter(group, command)
-        if (group.revision > revision && command.seek?.length) this.#parts.kafka.sought(group)
+        if (group.revision > revision && command.seek?.length) {
+          this.#parts.staging.sought(
+            new Set(command.seek.map(({ partition }) => group.partitions[partition]!)),
+          )
+          this.#parts.kafka.sought(group)
+        }
         return result
       }
       case 'delete':

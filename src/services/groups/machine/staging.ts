@@ -3,6 +3,7 @@ import { mapped, remainingBytes } from '../../../base/codec/layout.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
 import { Participation, participationError } from '../../log/port/participation.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
+import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../port/kafka.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
 import type {
@@ -13,6 +14,8 @@ import type {
   ShardRefusal,
   StageCommand,
 } from './commands.ts'
+import type { StoreCommand } from './kafka/commands.ts'
+import type { KafkaOffsets } from './kafka/offsets.ts'
 import type { OrderedDeliveries } from './ordered-deliveries.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import type { QueueRecords } from './queue-records.ts'
@@ -22,6 +25,8 @@ import type { ConsumerGroup, Delivery, GroupPartition } from './state.ts'
 
 /** The first bytes of the rows' keys. Those of rows.ts are letters. */
 const TAGS = { open: 1, ended: 2 }
+/** What a staged offset costs besides its metadata. */
+const OFFSET_BYTES = 64
 
 /** Records that a transaction acknowledges if it commits. */
 interface StagedAck {
@@ -33,7 +38,12 @@ interface StagedAck {
   readonly nextOffset: number | undefined
 }
 
-type Staged = readonly StagedAck[]
+/** An offset that a Kafka transaction stores if it commits. */
+interface StagedOffset extends KafkaOffset {
+  readonly group: number
+}
+
+type Staged = readonly (StagedAck | StagedOffset)[]
 
 const STAGED = mapped<Staged, Uint8Array>(
   remainingBytes,
@@ -44,6 +54,7 @@ const STAGED = mapped<Staged, Uint8Array>(
 interface Modes {
   readonly queue: QueueRecords
   readonly ordered: OrderedDeliveries
+  readonly kafka: KafkaOffsets
 }
 
 export function isStagingRow({ key }: Row): boolean {
@@ -58,7 +69,7 @@ export class Staging {
   readonly #transactions = new Participation<Staged>({
     tags: TAGS,
     held: STAGED,
-    finish: ({ held }, isCommit) => held.forEach((ack) => this.#finish(ack, isCommit)),
+    finish: ({ held }, isCommit) => held.forEach((item) => this.#finish(item, isCommit)),
   })
 
   /** The state has been loaded from the other rows. */
@@ -67,7 +78,7 @@ export class Staging {
     this.#partitions = partitions
     this.#modes = modes
     this.#transactions.restore(rows)
-    for (const { held } of this.#transactions.open()) for (const ack of held) this.#hold(ack)
+    for (const { held } of this.#transactions.open()) for (const item of held) this.#hold(item)
   }
 
   open(): Iterable<TransactionRef> {
@@ -76,17 +87,51 @@ export class Staging {
 
   stage(group: ConsumerGroup, command: StageCommand): ResultOf<'stage'> {
     const { transaction, holder } = command
-    const refusal = this.#transactions.refusal(transaction)
-    if (refusal !== undefined) return { error: refusal, detail: participationError(refusal).message }
-    const open = this.#transactions.openOf(transaction.producerId)
-    const isRepeat = open?.serial === transaction.serial && open.held.some((ack) => ack.holder === holder)
-    if (isRepeat) return {}
+    const refusal = this.#refusal(transaction)
+    if (refusal !== undefined) return refusal
     const ack = command.runs === undefined ? this.#ofMember(group, command) : this.#ofDelivery(group, command)
     if ('error' in ack) return ack
+    const isRepeat = (own: Staged[number]) =>
+      'holder' in own && own.holder === holder && own.runs.join() === ack.runs.join()
+    if (this.#heldBy(transaction).some(isRepeat)) return {}
     if (this.#isTaken(group, ack)) return busy(group)
     this.#transactions.write(transaction, (held = []) => [...held, ack])
     this.#hold(ack)
     return {}
+  }
+
+  /** A later offset of the same transaction replaces an earlier one. */
+  stageOffsets(command: StoreCommand, transaction: TransactionRef): ResultOf<'store'> {
+    const state = this.#state
+    const refusal = this.#refusal(transaction)
+    if (refusal !== undefined) return refusal
+    const ownBytes = bytesOf(this.#heldBy(transaction))
+    const addedBytes = bytesOf(command.topics.flatMap(({ offsets }) => offsets))
+    if (
+      ownBytes + addedBytes > KAFKA_GROUP_LIMITS.transactionBytes ||
+      !state.kafka.hasRoom(ownBytes, addedBytes)
+    )
+      return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
+    const result = this.#modes.kafka.check(command, true)
+    if (!('created' in result)) return result
+    const added = new Map<GroupPartition, StagedOffset>()
+    for (const { topicId, offsets } of command.topics) {
+      const { id, partitions } = state.find(topicId, command.name)!
+      for (const offset of offsets)
+        if (offset.partition < partitions.length)
+          added.set(partitions[offset.partition]!, { ...offset, group: id })
+    }
+    // Holding them first keeps the partitions from becoming free in between.
+    for (const item of added.values()) this.#hold(item)
+    this.#replaceOffsets(transaction, added, [...added.values()])
+    return result
+  }
+
+  /** An operator's seek wins over the offsets that are staged. Its fence cannot show that, because a lower offset raises it too. */
+  sought(partitions: ReadonlySet<GroupPartition>): void {
+    if ([...partitions].every(({ stagedCount }) => stagedCount === 0)) return
+    for (const transaction of [...this.open()].sort((a, b) => a.producerId - b.producerId))
+      this.#replaceOffsets(transaction, partitions, [])
   }
 
   mark({ transaction, isCommit }: MarkerCommand): void {
@@ -109,6 +154,33 @@ export class Staging {
   allRows(): () => Row[] {
     const tables = this.#transactions.allRows()
     return () => tables.flatMap((rows) => [...rows]).sort((a, b) => Buffer.compare(a.key, b.key))
+  }
+
+  #refusal(transaction: TransactionRef): ShardRefusal | undefined {
+    if (this.#state.level < GROUP_RULES_LEVEL)
+      return { error: 'transaction-busy', detail: 'The shard of the group is still finishing an upgrade.' }
+    const error = this.#transactions.refusal(transaction)
+    return error && { error, detail: participationError(error).message }
+  }
+
+  #heldBy({ producerId, serial }: TransactionRef): Staged {
+    const open = this.#transactions.openOf(producerId)
+    return open?.serial === serial ? open.held : []
+  }
+
+  #replaceOffsets(
+    transaction: TransactionRef,
+    partitions: { has(partition: GroupPartition | undefined): boolean },
+    added: readonly StagedOffset[],
+  ): void {
+    const isDropped = (item: Staged[number]) =>
+      'offset' in item && partitions.has(this.#state.groups.get(item.group)?.partitions[item.partition])
+    const dropped = new Set(this.#heldBy(transaction).filter(isDropped))
+    if (dropped.size + added.length === 0) return
+    this.#transactions.write(transaction, (held = []) =>
+      held.filter((item) => !dropped.has(item)).concat(added),
+    )
+    for (const item of dropped) this.#finish(item, false)
   }
 
   #ofMember(group: ConsumerGroup, { holder, done = [] }: StageCommand): StagedAck | ShardRefusal {
@@ -150,16 +222,32 @@ export class Staging {
     return !recordsInRuns(ack.runs).every(isNotIn(this.#state.staged.get(ack.holder) ?? []))
   }
 
-  #hold(ack: StagedAck): void {
+  #hold(item: Staged[number]): void {
     const state = this.#state
-    const group = state.groups.get(ack.group)
-    state.staged.set(ack.holder, [...(state.staged.get(ack.holder) ?? []), ack.runs])
-    if (group?.mode === 'ordered') partitionOf(group, ack).stagedCount++
-    const delivery = state.deliveries.get(ack.holder)
+    const group = state.groups.get(item.group)
+    if (group?.mode === 'ordered') partitionOf(group, item).stagedCount++
+    if ('offset' in item) {
+      state.kafka.totals.bytes += bytesOf([item])
+      return
+    }
+    state.staged.set(item.holder, [...(state.staged.get(item.holder) ?? []), item.runs])
+    const delivery = state.deliveries.get(item.holder)
     if (delivery !== undefined) state.deadlines.delete(delivery)
   }
 
-  #finish(ack: StagedAck, isCommit: boolean): void {
+  #finish(item: Staged[number], isCommit: boolean): void {
+    if (!('offset' in item)) return this.#finishAck(item, isCommit)
+    const state = this.#state
+    const group = state.groups.get(item.group)
+    state.kafka.totals.bytes -= bytesOf([item])
+    if (group === undefined) return
+    const { name, topicId, partitions } = group
+    if (isCommit)
+      this.#modes.kafka.write({ name, topics: [{ topicId, partitions: partitions.length, offsets: [item] }] })
+    this.#partitions.unstage(partitionOf(group, item))
+  }
+
+  #finishAck(ack: StagedAck, isCommit: boolean): void {
     const state = this.#state
     const { holder, runs } = ack
     const others = state.staged.get(holder)!.filter((each) => each !== runs)
@@ -184,8 +272,15 @@ export class Staging {
   }
 }
 
-function partitionOf({ partitions }: ConsumerGroup, { runs }: StagedAck): GroupPartition {
-  return partitions[runs[0]![0]]!
+function partitionOf({ partitions }: ConsumerGroup, item: Staged[number]): GroupPartition {
+  return partitions['offset' in item ? item.partition : item.runs[0]![0]]!
+}
+
+function bytesOf(items: readonly (StagedAck | KafkaOffset)[]): number {
+  return items.reduce(
+    (sum, item) => sum + ('offset' in item ? OFFSET_BYTES + (item.metadata?.length ?? 0) : 0),
+    0,
+  )
 }
 
 /** A delivery can be split into a thousand runs, so this searches none. */

@@ -3,6 +3,7 @@ import type { FeatureLevel } from '../../../base/feature-level.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
+import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { GroupMode } from './settings.ts'
 
 export const KAFKA_GROUPS_LEVEL: FeatureLevel = 3
@@ -21,6 +22,8 @@ export const KAFKA_GROUP_LIMITS = {
   groupBytes: 6 * 1024 * 1024,
   /** Of all members, and of the metadata of all offsets. */
   shardBytes: 64 * 1024 * 1024,
+  /** Of the offsets that one open transaction has in a shard. It is enough for 16,000 without metadata. */
+  transactionBytes: 1024 * 1024,
   offsetMetadataChars: 4_096,
 } as const
 
@@ -76,6 +79,11 @@ export interface KafkaCommit extends KafkaClaim {
   readonly topics: readonly { readonly topic: Topic; readonly offsets: readonly KafkaOffset[] }[]
   /** Whether a topic that lacks the group gets it. */
   readonly mayCreate: boolean
+  /**
+   * The offsets count only if it commits. It must have enlisted the shard from `locate`. It adds the errors 'transaction-ended',
+   * 'transaction-busy' and 'too-many-transactions'.
+   */
+  readonly transaction?: TransactionRef | undefined
 }
 
 export interface KafkaCommitted {
@@ -87,6 +95,8 @@ export interface KafkaTopicOffsets {
   readonly topic: string
   /** Omits the partitions without an offset. */
   readonly offsets: readonly KafkaOffset[]
+  /** The partitions whose offset an open transaction may still change. */
+  readonly unstable: readonly number[]
 }
 
 /** A protocol's name, and the member's metadata for it in base64. */

@@ -1,12 +1,23 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Lease, RecordRun } from '../../../../src/services/groups/machine/commands.ts'
+import type { StoreCommand } from '../../../../src/services/groups/machine/kafka/commands.ts'
+import { KAFKA_GROUP_LIMITS } from '../../../../src/services/groups/port/kafka.ts'
 import { recordsInRuns } from '../../../../src/services/groups/machine/runs.ts'
 import { GROUP_MODES } from '../../../../src/services/groups/port/settings.ts'
 import type { TransactionRef } from '../../../../src/services/log/port/transaction.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
 import { Random } from '../../../support/random.ts'
-import { ALL_DONE, ALL_FAILED, errorOf, LEASE_MS, TestGroup, TestShard, text } from './test-shard.ts'
+import {
+  ALL_DONE,
+  ALL_FAILED,
+  createCommand,
+  errorOf,
+  LEASE_MS,
+  TestGroup,
+  TestShard,
+  text,
+} from './test-shard.ts'
 
 const [A, B] = [
   { producerId: 1, serial: 1 },
@@ -133,6 +144,93 @@ test('a member that gave up on its transaction neither parks its input nor ackno
   mark(group, A, true)
   assert.equal(stage(group, B, again, [[0, 0, 3]]), 'delivery-lost')
   assert.deepEqual([group.parked, stage(group, B, again, [[0, 1, 2]])], [[], undefined])
+})
+
+function store(
+  group: TestGroup,
+  transaction: TransactionRef,
+  offset: number,
+  more: Partial<StoreCommand> = {},
+  metadata?: string,
+) {
+  const topics = [{ topicId: 't', partitions: 1, offsets: [{ partition: 0, offset, metadata }] }]
+  const { name } = group.state
+  return group.shard.send({
+    kind: 'store',
+    name,
+    member: '',
+    generation: -1,
+    topics,
+    mayCreate: true,
+    transaction,
+    ...more,
+  })
+}
+
+function joinClassic({ shard, state: { name } }: TestGroup, member: string): void {
+  const profile = { clientId: '', clientHost: '', sessionMs: 10_000, rebalanceMs: 10_000, topicIds: ['t'] }
+  const protocols = [['range', '']] as const
+  shard.send({
+    kind: 'classicJoin',
+    name,
+    member,
+    ...profile,
+    protocolType: 'consumer',
+    protocols,
+    isNew: true,
+    mayCreate: true,
+  })
+}
+
+const offsetOf = ({ state }: Pick<TestGroup, 'state'>) => [
+  state.partitions[0]!.next,
+  state.partitions[0]!.stagedCount,
+]
+
+test('Kafka: a member of the generation stages offsets, and the marker resolves them during a rebalance', () => {
+  for (const isCommit of [true, false]) {
+    const group = new TestGroup('ordered', [9])
+    joinClassic(group, 'a')
+    group.shard.advance(10_000)
+    assert.deepEqual(store(group, A, 3, { member: 'a', generation: 0 }), { rejected: 'ILLEGAL_GENERATION' })
+    for (const offset of [3, 5]) store(group, A, offset, { member: 'a', generation: 1 })
+    joinClassic(group, 'b')
+    assert.deepEqual(offsetOf(group), [0, 1])
+    mark(group, A, isCommit)
+    assert.deepEqual(offsetOf(group), [isCommit ? 5 : 0, 0])
+    assert.equal(errorOf(store(group, A, 7)), 'transaction-ended')
+  }
+})
+
+test('Kafka: the last marker wins, but not over a seek or in a new group with the same name', () => {
+  const group = new TestGroup('ordered', [9])
+  group.seek(0, 4)
+  store(group, A, 2)
+  store(group, B, 6)
+  mark(group, A, true)
+  assert.deepEqual([offsetOf(group), group.tryLease()], [[2, 1], { why: 'no-records' }])
+  mark(group, B, true)
+  const [third, fourth] = [
+    { ...A, serial: 3 },
+    { ...A, serial: 4 },
+  ]
+  store(group, third, 8)
+  assert.deepEqual(offsetOf(group), [6, 1])
+  group.seek(0, 1)
+  mark(group, third, true)
+  assert.deepEqual(offsetOf(group), [1, 0])
+  store(group, fourth, 8)
+  group.send({ kind: 'delete' })
+  group.shard.send(createCommand(group.state.name, { request: 'again' }))
+  mark(group, fourth, true)
+  assert.deepEqual(offsetOf({ state: group.shard.machine.find('t', group.state.name)! }), [0, 0])
+})
+
+test('Kafka: the offsets of a transaction are bounded', () => {
+  const group = new TestGroup('ordered', [9])
+  const metadata = 'x'.repeat(KAFKA_GROUP_LIMITS.transactionBytes)
+  assert.deepEqual(store(group, A, 1, {}, metadata), { rejected: 'INVALID_COMMIT_OFFSET_SIZE' })
+  assert.deepEqual(openSerials(group), [])
 })
 
 /** Workers and members stall, give up, leave and repeat themselves. Returns the inputs of the committed transactions. */

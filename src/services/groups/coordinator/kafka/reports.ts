@@ -21,7 +21,8 @@ export async function readKafkaOffsets(
   for (const { group, topic } of await groupsNamed(leadership, name)) {
     if (wanted?.has(group.topicId) === false) continue
     const obstacle = offsetsObstacle(group)
-    if (obstacle === undefined) topics.push({ topic, offsets: kafkaOffsetsOf(group) })
+    const unstable = group.partitions.flatMap(({ index, stagedCount }) => (stagedCount > 0 ? index : []))
+    if (obstacle === undefined) topics.push({ topic, offsets: kafkaOffsetsOf(group), unstable })
     else if (wanted !== undefined) throw new SynodError(obstacle.error, obstacle.detail, obstacle)
   }
   return { topics }

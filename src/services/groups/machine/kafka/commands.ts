@@ -1,4 +1,5 @@
 // The commands for Kafka's groups, which address a group by its name. All need `KAFKA_GROUPS_LEVEL`.
+import type { TransactionRef } from '../../../log/port/transaction.ts'
 import type {
   ClassicJoin,
   ClassicSync,
@@ -25,6 +26,8 @@ export interface StoredTopic {
 export interface StoreCommand extends ToName<'store'>, KafkaClaim {
   readonly topics: readonly StoredTopic[]
   readonly mayCreate: boolean
+  /** The offsets wait for its marker. */
+  readonly transaction?: TransactionRef | undefined
 }
 
 export interface UnstoreCommand extends ToName<'unstore'> {
