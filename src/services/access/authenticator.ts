@@ -5,6 +5,7 @@ import type { Issuer, Jwts } from './issuers.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
 import { principalOf } from './rules.ts'
+import { isProven, type ScramProof } from './scram.ts'
 import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
 import {
   LOGIN_LENGTH_MAX,
@@ -22,6 +23,8 @@ import {
 export interface PresentedCredentials {
   /** The Authorization header. */
   readonly authorization: string | undefined
+  /** The end of a SCRAM exchange, instead of a header. */
+  readonly scram?: ScramProof | undefined
   /** The client's IP address. Checks that have to wait are charged to it. */
   readonly address: string
   /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
@@ -85,7 +88,12 @@ export class Authenticator {
   identify(caller: PresentedCredentials): Principal | Promise<Principal> {
     const { authorization } = caller
     if (authorization === undefined)
-      return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
+      return (
+        this.#ofScram(caller) ??
+        this.#ofLogin(caller) ??
+        this.#ofCertificate(caller) ??
+        this.#anonymous(caller.isRelayed)
+      )
     const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
     if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
     if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
@@ -164,6 +172,20 @@ export class Authenticator {
     throw new SynodError('invalid-config', 'This broker has no cluster secret to sign tokens with.', {
       hint: 'Set clusterSecretFile on all brokers.',
     })
+  }
+
+  /** The error is the same whether or not the key exists. */
+  #ofScram({ scram }: PresentedCredentials): Principal | undefined {
+    if (scram === undefined) return undefined
+    const key = this.#options.credentials().key(scram.keyId)
+    if (isProven(key?.scram, scram)) return this.#ofKey(key!)
+    throw new SynodError(
+      'unauthenticated',
+      'The user name and the password do not belong to a key of this cluster.',
+      {
+        hint: 'The password is the key, and the user name is its id: the 12 characters after synod_key_. A key from before feature level 3 needs PLAIN.',
+      },
+    )
   }
 
   /** All clusters on localhost share their cookies, so an open one ignores them. */

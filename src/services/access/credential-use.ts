@@ -76,7 +76,8 @@ export class CredentialUse {
 }
 
 /** What a rejected credential looks like. */
-function kindOf({ authorization, ticket, login }: PresentedCredentials): string {
+function kindOf({ authorization, scram, ticket, login }: PresentedCredentials): string {
+  if (scram !== undefined) return 'key'
   if (authorization === undefined && ticket !== undefined) return 'ticket'
   const credential = authorization ?? login ?? ''
   if (credential.includes(KEY_PREFIX)) return 'key'

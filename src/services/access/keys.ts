@@ -2,6 +2,7 @@ import { hash, randomInt } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import type { Grant } from './grants.ts'
 import type { Limits } from './principal.ts'
+import type { ScramVerifiers } from './scram.ts'
 
 export const KEYS_MAX = 10_000
 export const KEY_PREFIX = 'synod_key_'
@@ -27,6 +28,8 @@ export interface Key extends KeySpec {
   readonly id: string
   /** See `hashKey`. Empty for the anonymous entry. */
   readonly hash: string
+  /** Absent if the key was created below feature level 3. */
+  readonly scram?: ScramVerifiers | undefined
   readonly createdAtMs: number
   /** Incremented by every change. Used as the ETag. */
   readonly revision: number

@@ -7,6 +7,9 @@ import { CredentialUse } from '../../access/credential-use.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
 import type { Access, ChangeListener, Propagated } from '../../access/port.ts'
 import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
+import { scramVerifiers } from '../../access/scram.ts'
+import { Throttle } from '../../../base/time/throttle.ts'
+import type { Clock } from '../../../base/time/clock.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { checkSource } from '../../access/jwt/check-source.ts'
 import { JwtVerifier } from '../../access/jwt/verifier.ts'
@@ -16,7 +19,7 @@ import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import type { CommandRequest } from '../machine/commands.ts'
-import { checkGrantsAt } from '../machine/commands/key-commands.ts'
+import { checkGrantsAt, SCRAM_LEVEL } from '../machine/commands/key-commands.ts'
 import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
 import { TicketService } from './ticket-service.ts'
 
@@ -26,6 +29,7 @@ const PROPAGATE_MS = 3_000
 const LAST_USED_MS = 1_000
 
 export interface AccessOptions extends StartupGateOptions {
+  readonly clock: Clock
   readonly log: Logger
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
@@ -46,6 +50,8 @@ export class AccessService implements Access {
   /** The listeners that are still acting on a change. */
   readonly #reacting = new Set<Promise<void>>()
   readonly #gate: StartupGate
+  /** The verifiers of one key take about 5 ms. */
+  readonly #hashing: Throttle
   /** Whether all members have loopback URLs, as of a slot of the metadata. */
   #members = { slot: -1, areLocal: false }
 
@@ -53,6 +59,7 @@ export class AccessService implements Access {
     this.#options = options
     const { group, calls, clock } = options
     this.#gate = new StartupGate(options)
+    this.#hashing = new Throttle(clock)
     this.#tickets = new TicketService(options)
     this.#jwts = new JwtVerifier({
       ...options,
@@ -189,7 +196,12 @@ export class AccessService implements Access {
 
   async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
     const { id, text } = generateKey()
-    const key = { id, hash: hashKey(text), ...spec, createdAtMs: Math.floor(this.#options.wallMs()) }
+    const { group, controller, wallMs } = this.#options
+    // Verifiers cannot be added later, so this broker must not be wrong about the level.
+    if (group.metadata.level < SCRAM_LEVEL) await controller.catchUp()
+    const scram =
+      group.metadata.level < SCRAM_LEVEL ? undefined : await this.#hashing.run(() => scramVerifiers(id, text))
+    const key = { id, hash: hashKey(text), scram, ...spec, createdAtMs: Math.floor(wallMs()) }
     return { ...(await this.#changeKey({ kind: 'createKey', key, by })), text }
   }
 
@@ -234,16 +246,16 @@ export class AccessService implements Access {
 
   async #changeIssuer(request: CommandRequest): ReturnType<Access['putIssuer']> {
     const { issuer, created, slot } = await this.#options.controller.commit(request)
-    return { value: issuer!, isNew: created === true, brokersBehind: await this.#propagate(slot) }
+    return { value: issuer!, isNew: created === true, brokersBehind: await this.propagate(slot) }
   }
 
   async #changeKey(request: CommandRequest): Promise<Propagated<Key>> {
     const { key, slot } = await this.#options.controller.commit(request)
-    return { value: key!, brokersBehind: await this.#propagate(slot) }
+    return { value: key!, brokersBehind: await this.propagate(slot) }
   }
 
   /** Waits until every live broker has applied `slot`, and returns the brokers that have not confirmed it. */
-  async #propagate(slot: number): Promise<readonly BrokerId[]> {
+  async propagate(slot: number): Promise<readonly BrokerId[]> {
     const { group, calls } = this.#options
     const unconfirmed = async (brokers: readonly BrokerId[]) => {
       const confirmed = await calls.askAll(brokers, this.#applied, slot, { timeoutMs: PROPAGATE_MS })

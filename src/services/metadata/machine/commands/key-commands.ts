@@ -9,6 +9,9 @@ import { defineCommand, FIELD } from './definition.ts'
 /** What the commands for keys and issuers have in common. A repeated request could undo a revocation. */
 export const ACCESS_CHANGE = { level: 2, effect: 'not-idempotent', needs: 'admin' } as const
 
+/** From this level on, a new key has verifiers for SCRAM. */
+export const SCRAM_LEVEL = 3
+
 const { whole } = FIELD
 const keyId = z.string().regex(KEY_ID)
 const keyName = z.string().regex(KEY_NAME)
@@ -32,6 +35,7 @@ const createKey = defineCommand({
     key: z.strictObject({
       id: keyId,
       hash: z.string().length(43),
+      scram: z.strictObject({ sha256: z.string().length(86), sha512: z.string().length(171) }).optional(),
       name: keyName,
       grants: keyGrants,
       limits: storedLimits(whole),
@@ -39,7 +43,10 @@ const createKey = defineCommand({
       createdAtMs: whole,
     }),
   },
-  atLevel: ({ key }, level) => checkGrantsAt(level, key.grants),
+  atLevel({ key }, level) {
+    if (key.scram !== undefined) requireLevel(level, SCRAM_LEVEL, 'A key for SCRAM')
+    return checkGrantsAt(level, key.grants)
+  },
   apply({ key }, { access }) {
     if (access.key(key.id) !== undefined)
       return rejectWith({ code: 'internal', detail: `The key id ${key.id} is taken.` })
