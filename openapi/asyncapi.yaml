@@ -1085,6 +1085,10 @@ components:
         - too-many-groups
         - too-many-members
         - too-many-partitions
+        - transaction-ended
+        - transaction-busy
+        - too-many-transactions
+        - delivery-lost
         - invalid-delivery
       description: The machine-readable error code.
     ErrorFrame:

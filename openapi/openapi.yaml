@@ -47,7 +47,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`
         - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
@@ -55,10 +55,10 @@ components:
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
-        - 429: `rate-limited`
+        - 429: `rate-limited`, `too-many-transactions`
         - 431: `headers-too-large`
         - 500: `internal`
-        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -225,6 +225,10 @@ components:
         - too-many-groups
         - too-many-members
         - too-many-partitions
+        - transaction-ended
+        - transaction-busy
+        - too-many-transactions
+        - delivery-lost
         - invalid-delivery
       description: The machine-readable error code.
     SubscribeFrame:
@@ -2749,6 +2753,12 @@ components:
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+        kafkaSettings:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,4096}$
+          description: "What Kafka clients have set, as `name=value` with spaces in between. null: none."
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -2768,6 +2778,7 @@ components:
         - dedupWindowCount
         - partitioner
         - keyIndex
+        - kafkaSettings
         - closed
     TopicStats:
       type: object
@@ -3046,6 +3057,12 @@ components:
         keyIndex:
           type: boolean
           description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+        kafkaSettings:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,4096}$
+          description: "What Kafka clients have set, as `name=value` with spaces in between. null: none."
         closed:
           type: boolean
           description: A closed topic takes no more records.

@@ -17,7 +17,9 @@ type Subject = SettingName | 'partitions' | 'delete'
 
 const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
-function groupOf(name: SettingName): (typeof GROUPS)[number] {
+/** Undefined for a setting that is not for people to change. */
+function groupOf(name: SettingName): (typeof GROUPS)[number] | undefined {
+  if (name === 'kafkaSettings') return undefined
   if (settingOf(name).isFixed) return 'Fixed at creation'
   if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
   if (['keyIndex', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name)) return 'Keys'

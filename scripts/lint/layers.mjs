@@ -34,7 +34,7 @@ export const ORDER = {
     'caller.ts',
     'audit.ts',
     ['gate.ts', 'topics.ts'],
-    ['produce', 'read'],
+    ['produce', 'read', 'administration.ts'],
     ['groups', 'keys'],
   ],
   'src/api/http': [

@@ -11,12 +11,13 @@ export type Setting = {
   | { readonly kind: 'word'; readonly default: string; readonly words: readonly [string, ...string[]] }
   | { readonly kind: 'flag'; readonly default: boolean }
   | { readonly kind: 'name'; readonly default: string | null; readonly pattern: RegExp }
+  | { readonly kind: 'text'; readonly default: null; readonly pattern: RegExp }
 )
 
 type ValueOf<Row extends Setting> =
   | (Row extends { readonly words: readonly (infer Word)[] }
       ? Word
-      : { number: number; word: string; flag: boolean; name: string }[Row['kind']])
+      : { number: number; word: string; flag: boolean; name: string; text: string }[Row['kind']])
   | (Row extends { readonly nullMeans: string } ? null : never)
 
 /** A value for every setting. */
@@ -104,6 +105,7 @@ function allows(setting: Setting, value: unknown): boolean {
     case 'word':
       return setting.words.some((word) => word === value)
     case 'name':
+    case 'text':
       return typeof value === 'string' && setting.pattern.test(value)
     case 'number':
       return (
@@ -120,6 +122,8 @@ function allowedValues(setting: Setting): string {
       return setting.words.map((word) => `"${word}"`).join(' or ')
     case 'name':
       return 'a valid name'
+    case 'text':
+      return `a text that matches ${setting.pattern.source}`
     case 'number':
       return `a whole number from ${setting.min} to ${setting.max}`
   }

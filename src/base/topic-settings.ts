@@ -145,6 +145,15 @@ export const TOPIC_SETTINGS = {
     default: false,
     doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.',
   },
+  // src/api/kafka/admin reads and writes it. Like every setting it is a single value, so that `===` compares it.
+  kafkaSettings: {
+    kind: 'text',
+    level: 3,
+    default: null,
+    pattern: /^[ -~]{1,4096}$/,
+    nullMeans: 'none',
+    doc: 'What Kafka clients have set, as `name=value` with spaces in between.',
+  },
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 

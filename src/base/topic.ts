@@ -18,6 +18,7 @@ export function isInternalTopic(name: string): boolean {
 
 /** A smaller cluster puts a replica on each of its brokers. */
 export const REPLICATION_FACTOR_DEFAULT = 3
+export const REPLICATION_FACTOR_MAX = 7
 
 export interface PartitionPlacement {
   readonly partition: number
@@ -105,7 +106,12 @@ export interface TopicSpec {
   readonly partitions: number | undefined
   readonly replicationFactor: number | undefined
   readonly config: Partial<TopicConfig>
+  /** The brokers of each partition, if the client chooses them instead of the controller. */
+  readonly replicas?: readonly (readonly BrokerId[])[] | undefined
 }
+
+/** A request to change a topic. `partitions` is the new total, and `replicas` covers only the added ones. */
+export type TopicChange = Omit<TopicSpec, 'replicationFactor'>
 
 /** One page of the topics with this prefix, in name order, starting after the name `after`. */
 export interface TopicQuery {

@@ -125,6 +125,7 @@ export class Composition {
       featureLevel: () => undefined,
       brokers: () => [],
       describe: refuse,
+      paxos: refuse,
       checkStop: refuse,
       watch: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
     }

@@ -1,3 +1,4 @@
+import { ADMIN_APIS } from './admin/index.ts'
 import { apiVersions } from './cluster/api-versions.ts'
 import { METADATA_APIS } from './cluster/metadata.ts'
 import type { KafkaApi } from './handler.ts'
@@ -7,4 +8,5 @@ import type { KafkaApi } from './handler.ts'
 export const KAFKA_APIS: readonly KafkaApi[] = [
   apiVersions(() => KAFKA_APIS),
   ...METADATA_APIS,
+  ...ADMIN_APIS,
 ]

@@ -1,4 +1,5 @@
-import type { BrokerId } from '../../base/ids.ts'
+import { SynodError } from '../../base/errors.ts'
+import { CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import type { Inspector } from '../../replication/routing/inspect.ts'
@@ -8,7 +9,8 @@ import type { Topics } from '../metadata/port/topics.ts'
 import { ClusterEvents } from './cluster-events.ts'
 import { clusterStatus, describePartitions, paxosState } from './cluster-status.ts'
 import { Survey } from './cluster-view.ts'
-import { clusterStatistics, type DiskFigures } from './statistics.ts'
+import type { DiskFigures } from './port/statistics.ts'
+import { clusterStatistics } from './statistics.ts'
 import { judgeStop } from './stop-checks.ts'
 import { Traces } from './traces.ts'
 
@@ -40,6 +42,11 @@ export function insightService(node: Node<Metadata>, { disk }: { readonly disk: 
     const cluster = {
       ...status,
       watch: events.watch.bind(events),
+      async paxos() {
+        const state = await inspector.leaderState({ group: CONTROLLER_GROUP, replicas: metadataGroup.voters })
+        if (state === undefined) throw new SynodError('no-leader', 'The cluster has no controller.')
+        return state
+      },
       async checkStop(broker: BrokerId) {
         const view = await survey.leaders()
         return stopChecks.run(() => judgeStop(broker, view, status.brokers(), node.metadata))

@@ -10,12 +10,15 @@ import { addRun, latestRate, INTERVAL_MS, intervalAt, INTERVALS_MAX } from '../l
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import { ASK_TIMEOUT_MS, type ClusterView, type ReplicaFigures, type Survey } from './cluster-view.ts'
 import { HistogramReader } from './histogram.ts'
-import type { BrokerStats, Rates, RatesQuery, Series, Statistics, TopicStats } from './port/statistics.ts'
-
-export interface DiskFigures {
-  readonly freeBytes: number | undefined
-  readonly sizeBytes: number | undefined
-}
+import type {
+  BrokerStats,
+  DiskFigures,
+  Rates,
+  RatesQuery,
+  Series,
+  Statistics,
+  TopicStats,
+} from './port/statistics.ts'
 
 export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: DiskFigures): Statistics {
   const { calls } = node.router
@@ -44,6 +47,11 @@ export function clusterStatistics(node: Node<Metadata>, survey: Survey, disk: Di
     },
     histogram: (topic, query) => histograms.read(topic, query),
     brokers: sharedRun(() => survey.throttle.run(askBrokers)),
+    disk: () => ({
+      freeBytes: disk.freeBytes,
+      sizeBytes: disk.sizeBytes,
+      replicaBytes: (group) => node.store.groupBytes(group),
+    }),
   }
 }
 

@@ -127,5 +127,7 @@ export function committedBut(
 }
 
 function effectOf(request: ControllerRequest): CallEffect {
-  return request.kind === 'position' ? 'read-only' : definitionFor(request).effect!
+  return request.kind === 'position' || request.kind === 'dryRun'
+    ? 'read-only'
+    : definitionFor(request).effect!
 }

@@ -1,9 +1,12 @@
 import { SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
-import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
-import { definitionFor, type CommandRequest } from './machine/commands.ts'
-import { REPLICATION_FACTOR_MAX } from './machine/commands/definition.ts'
+import {
+  PARTITIONS_PER_TOPIC_MAX,
+  REPLICATION_FACTOR_DEFAULT,
+  REPLICATION_FACTOR_MAX,
+} from '../../base/topic.ts'
+import { definitionFor, type CommandRequest, type MetadataCommand } from './machine/commands.ts'
 import type { Node } from '../../replication/node.ts'
 import { METADATA_TIMEOUT_MS, type MetadataGroup } from './machine/metadata-group.ts'
 import type { CommandResult } from './machine/outcomes.ts'
@@ -11,8 +14,11 @@ import { checkAdmission } from './operations/operation-admission.ts'
 import { liveViewOf, registeredHealth } from './operations/operation-obstacles.ts'
 import { machineCount, place, type BrokerLoad } from './placement/placement.ts'
 
-/** 'position' asks for the controller's commit index. */
-export type ControllerRequest = CommandRequest | { readonly kind: 'position' }
+/** 'position' asks for the controller's commit index. 'dryRun' fails as its request would, and changes nothing. */
+export type ControllerRequest =
+  | CommandRequest
+  | { readonly kind: 'position' }
+  | { readonly kind: 'dryRun'; readonly request: CommandRequest }
 
 /** The result holds from `slot` on. */
 export interface ControllerResponse extends CommandResult {
@@ -33,26 +39,35 @@ export class Controller {
 
   /** Errors: 'no-leader' if this broker is not the controller, and the errors of the request itself. */
   async handle(request: ControllerRequest): Promise<ControllerResponse> {
-    const { group, wallMs } = this.#options
-    const { metadata } = group
+    const { group } = this.#options
     // A newly elected controller may not have applied all chosen commands yet.
     const known = await group.replica.readBarrier()
     if (request.kind === 'position') return { slot: known }
     await group.reached(known, METADATA_TIMEOUT_MS)
+    if (request.kind === 'dryRun') {
+      const problem = group.metadata.problemOf(this.#prepare(request.request))
+      if (problem !== undefined) throw new SynodError(problem.code, problem.detail, problem)
+      return { slot: known }
+    }
     const earlier = this.#earlierResult(request)
     if (earlier !== undefined) return { slot: known, ...earlier }
     await this.#formCluster()
-    const command = definitionFor(request).prepare(request, {
-      metadata,
-      voters: group.voters,
-      wallMs,
-      place: (...asked) => this.#place(...asked),
-      admit: (spec) => checkAdmission(spec, liveViewOf(metadata, registeredHealth(this.#options.peers))),
-    })
-    const { outcome, slot } = await group.submit(command)
+    const { outcome, slot } = await group.submit(this.#prepare(request))
     if (outcome.kind === 'rejected')
       throw new SynodError(outcome.problem.code, outcome.problem.detail, outcome.problem)
     return outcome.kind === 'done' ? { slot, ...outcome.result } : { slot }
+  }
+
+  #prepare(request: CommandRequest): MetadataCommand {
+    const { group, wallMs, peers } = this.#options
+    const { metadata, voters } = group
+    return definitionFor(request).prepare(request, {
+      metadata,
+      voters,
+      wallMs,
+      place: (...asked) => this.#place(...asked),
+      admit: (spec) => checkAdmission(spec, liveViewOf(metadata, registeredHealth(peers))),
+    })
   }
 
   /**

@@ -6,12 +6,14 @@ import {
   AUDIT_TOPIC,
   REPLICATION_FACTOR_DEFAULT,
   type Topic,
+  type TopicChange,
   type TopicQuery,
   type TopicSpec,
 } from '../../base/topic.ts'
 import type { TopicConfig } from '../../base/topic-settings.ts'
 import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
 import { committedBut, type ControllerCalls } from './controller-calls.ts'
+import type { CommandRequest } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
 
 /**
@@ -124,21 +126,27 @@ export class TopicDirectory {
 
   async alter(
     name: string,
-    change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
+    change: TopicChange,
     ifRevision: number | undefined,
     by?: Author,
   ): Promise<Topic> {
     rejectInternalTopic(name)
-    const { topicId } = await this.#calls.change({
-      kind: 'alterTopic',
-      name,
-      requestId: this.#calls.newRequestId(),
-      config: change.config,
-      partitions: change.partitions ?? null,
-      ifRevision: ifRevision ?? null,
-      by,
-    })
+    const { topicId } = await this.#calls.change(this.#alteration(name, change, ifRevision, by))
     return this.#mustFind(name, topicId)
+  }
+
+  async checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void> {
+    rejectInternalTopic(name)
+    await this.#calls.commit({ kind: 'dryRun', request: this.#creation(name, spec, by) })
+  }
+
+  async checkAlter(name: string, change: TopicChange, by: Author): Promise<void> {
+    rejectInternalTopic(name)
+    await this.#calls.commit({ kind: 'dryRun', request: this.#alteration(name, change, undefined, by) })
+  }
+
+  catchUp(): Promise<void> {
+    return this.#calls.catchUp()
   }
 
   async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
@@ -151,16 +159,36 @@ export class TopicDirectory {
     spec: TopicSpec,
     by?: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
-    const { created, topicId } = await this.#calls.change({
+    const { created, topicId } = await this.#calls.change(this.#creation(name, spec, by))
+    return { topic: this.#mustFind(name, topicId), created: created === true }
+  }
+
+  #creation(name: string, spec: TopicSpec, by: Author | undefined): CommandRequest {
+    return {
       kind: 'createTopic',
+      ...this.#request(name, spec, by),
+      replicationFactor: spec.replicationFactor ?? null,
+    }
+  }
+
+  #alteration(
+    name: string,
+    change: TopicChange,
+    ifRevision: number | undefined,
+    by: Author | undefined,
+  ): CommandRequest {
+    return { kind: 'alterTopic', ...this.#request(name, change, by), ifRevision: ifRevision ?? null }
+  }
+
+  #request(name: string, { partitions, config, replicas }: TopicChange, by: Author | undefined) {
+    return {
       name,
       requestId: this.#calls.newRequestId(),
-      partitions: spec.partitions ?? null,
-      replicationFactor: spec.replicationFactor ?? null,
-      config: spec.config,
+      partitions: partitions ?? null,
+      config,
+      replicas,
       by,
-    })
-    return { topic: this.#mustFind(name, topicId), created: created === true }
+    }
   }
 
   /** Compares the id, because the name may belong to a newer topic by now. */

@@ -1453,7 +1453,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -3023,6 +3023,8 @@ export interface components {
             partitioner: "crc32" | "murmur2";
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
             keyIndex: boolean;
+            /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
+            kafkaSettings: string | null;
             /** @description A closed topic takes no more records. */
             closed: boolean;
         };
@@ -3220,6 +3222,8 @@ export interface components {
             partitioner?: "crc32" | "murmur2";
             /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
             keyIndex?: boolean;
+            /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
+            kafkaSettings?: string | null;
             /** @description A closed topic takes no more records. */
             closed?: boolean;
         };
@@ -5329,7 +5333,7 @@ export interface components {
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`
          *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
@@ -5337,10 +5341,10 @@ export interface components {
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
          *     - 426: `upgrade-required`
-         *     - 429: `rate-limited`
+         *     - 429: `rate-limited`, `too-many-transactions`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
-         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`
          *     - 504: `outcome-unknown`, `replica-behind`
          *     - 507: `topic-full`, `disk-full`
          */

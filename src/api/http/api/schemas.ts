@@ -87,7 +87,7 @@ export function settingsShape<Config extends object>(settings: Settings<Config>)
 function valueSchema(setting: Setting, description: string): z.ZodType {
   if (setting.kind === 'flag') return z.boolean().openapi({ description })
   if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
-  if (setting.kind === 'name') return z.string().regex(setting.pattern).openapi({ description })
+  if ('pattern' in setting) return z.string().regex(setting.pattern).openapi({ description })
   return count(description, setting)
 }
 

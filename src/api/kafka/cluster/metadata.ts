@@ -2,6 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { isInternalTopic, type Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import { findTopics, visibleTopics } from '../../service/topics.ts'
+import { KAFKA_TOPIC } from '../admin/topic-config.ts'
 import { KafkaNodes } from '../brokers.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
@@ -75,7 +76,7 @@ async function askedTopics(
   const spec = {
     partitions: options.partitions,
     replicationFactor: undefined,
-    config: { partitioner: 'murmur2' },
+    config: KAFKA_TOPIC,
   } as const
   const found = await findTopics(caller, names, request.allowAutoTopicCreation ? spec : undefined)
   return [

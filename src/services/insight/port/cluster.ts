@@ -1,6 +1,6 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import type { BrokerHealth } from '../../../base/observability/health.ts'
-import type { BrokerStatus, Health, MemberStatus, StopCheck } from '../../../base/status.ts'
+import type { BrokerStatus, Health, MemberStatus, PaxosState, StopCheck } from '../../../base/status.ts'
 import type { ClusterEvent, ClusterFeedOptions } from './cluster-events.ts'
 import type { Feed } from './feed.ts'
 
@@ -18,6 +18,8 @@ export interface Cluster {
   describe(): Promise<readonly BrokerStatus[]>
   /** A snapshot and the recent history, then each change. It needs no majority. */
   watch(options: ClusterFeedOptions): Feed<ClusterEvent>
+  /** The Paxos state of the metadata, at the controller. Errors: 'no-leader'. */
+  paxos(): Promise<PaxosState>
   /** Whether writes would continue without this broker. */
   checkStop(broker: BrokerId): Promise<StopCheck>
   /** A broker is ready once it has recovered its store and registered with the controller. */

@@ -1,5 +1,5 @@
 import type { StageLatencies } from '../../../base/observability/stages.ts'
-import type { BrokerId } from '../../../base/ids.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Topic } from '../../../base/topic.ts'
 
 /** Measurements of the whole cluster. No call fails because a broker is down: the result says what is missing. */
@@ -10,6 +10,13 @@ export interface Statistics {
   histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
   /** Contains the brokers that responded. */
   brokers(): Promise<ReadonlyMap<BrokerId, BrokerStats>>
+  /** This broker's own disk. */
+  disk(): DiskFigures & { replicaBytes(group: GroupId): number }
+}
+
+export interface DiskFigures {
+  readonly freeBytes: number | undefined
+  readonly sizeBytes: number | undefined
 }
 
 /** The sums cover only the partitions of which a replica responded. */

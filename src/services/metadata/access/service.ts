@@ -53,7 +53,7 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
     })
     const auditTopic = { name: AUDIT_TOPIC, level: 2, partitions: 1 } as const
     return {
-      ports: { access },
+      ports: { access, topics: { propagate: () => access.propagate(metadata.appliedSlot) } },
       provides: { access },
       ready() {
         access.caughtUp()

@@ -96,6 +96,16 @@ export function applyCommand(body: Uint8Array, tables: Tables): MetadataApplied 
   return problem === undefined ? definitionOf(command.kind)!.apply(command, tables) : rejectWith(problem)
 }
 
+/** Why a command would be rejected now. Errors: those of `encodeProposal`. */
+export function commandProblem(
+  command: MetadataCommand,
+  tables: Tables,
+  level: number,
+): CommandProblem | undefined {
+  encodeProposal(command, level)
+  return authorProblem(command, tables.access) ?? definitionOf(command.kind)!.problem?.(command, tables)
+}
+
 /** Whether a stored command may change keys or issuers. It is not validated. */
 export function changesAccess(body: Uint8Array): boolean {
   const kind = parseJson(body)?.kind

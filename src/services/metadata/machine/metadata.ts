@@ -18,8 +18,8 @@ import {
   type StateMachine,
 } from '../../../replication/replica/state-machine.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
-import { applyCommand } from './commands.ts'
-import { IGNORED, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
+import { IGNORED, type CommandProblem, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import { presentStore } from './store-replacement.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { FormerRequest } from './tables/request-history.ts'
@@ -168,6 +168,11 @@ export class Metadata implements StateMachine<MetadataApplied> {
 
   formerRequest(requestId: string): FormerRequest | undefined {
     return this.#tables.formerRequests.find(requestId)
+  }
+
+  /** A dry run, which changes nothing. */
+  problemOf(command: MetadataCommand): CommandProblem | undefined {
+    return commandProblem(command, this.#tables, this.level)
   }
 
   /** Error: IncompatibleVersionError. The broker must then stop without storing this slot's rows. */

@@ -1,7 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { PaxosState } from '../../../base/status.ts'
-import type { TopicConfig } from '../../../base/topic-settings.ts'
-import type { Topic, TopicQuery, TopicSpec } from '../../../base/topic.ts'
+import type { Topic, TopicChange, TopicQuery, TopicSpec } from '../../../base/topic.ts'
 import type { Episode } from '../../../consensus/trace/event.ts'
 import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
 import type { Author } from '../../access/principal.ts'
@@ -30,12 +29,14 @@ export interface Topics {
     by: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }>
   /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
-  alter(
-    name: string,
-    change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
-    ifRevision: number | undefined,
-    by: Author,
-  ): Promise<Topic>
+  alter(name: string, change: TopicChange, ifRevision: number | undefined, by: Author): Promise<Topic>
+  /** Dry runs: they fail as `create` would for a new topic, and as `alter` would. */
+  checkCreate(name: string, spec: TopicSpec, by: Author): Promise<void>
+  checkAlter(name: string, change: TopicChange, by: Author): Promise<void>
+  /** Waits until this broker knows all changes from before the call. Errors: 'no-leader', 'no-quorum'. */
+  catchUp(): Promise<void>
+  /** Waits until the live brokers know all changes that this one knows, or for a few seconds. */
+  propagate(): Promise<unknown>
   /** Error: 'topic-not-found'. */
   delete(name: string, ifRevision: number | undefined, by: Author): Promise<void>
   /** The live state of each partition, from its leader. Unknown fields are undefined. */

@@ -4,12 +4,11 @@ import type { Author } from '../../../access/principal.ts'
 import type { Requirement } from '../../../access/requirements.ts'
 import type { FeatureLevel } from '../../../../base/feature-level.ts'
 import { brokerId, GROUP_ID_MAX, groupId, storeId, type BrokerId } from '../../../../base/ids.ts'
-import type { Member, Topic } from '../../../../base/topic.ts'
+import { REPLICATION_FACTOR_MAX, type Member, type Topic } from '../../../../base/topic.ts'
 import type { CallEffect } from '../../../../replication/routing/call.ts'
-import type { MetadataApplied } from '../outcomes.ts'
+import type { CommandProblem, MetadataApplied } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 
-export const REPLICATION_FACTOR_MAX = 7
 /** From this level on, partitions remember their replication factor, and operations restore and rebalance replicas. */
 export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 3
 
@@ -100,6 +99,7 @@ export interface CommandDefinition<Command, Request> {
   readonly schema: z.ZodType<Command>
   prepare(request: Request, controller: ControllerView): Command
   atLevel(command: Command, level: number): Command
+  problem?(command: Command, tables: Tables): CommandProblem | undefined
   apply(command: Command, tables: Tables): MetadataApplied
 }
 
@@ -131,6 +131,8 @@ export function defineCommand<
   readonly prepare?: (request: Request, controller: ControllerView) => NoInfer<Body<Shape>>
   /** Returns the fields that must change, or throws, if the command has parts that are newer than the cluster's level. */
   readonly atLevel?: (command: Body<Shape>, level: number) => NoInfer<Partial<Body<Shape>>>
+  /** For a dry run: why `apply` would reject the command. */
+  readonly problem?: (command: Authored<Body<Shape>>, tables: Tables) => CommandProblem | undefined
   /** On every broker. It must be deterministic, and must change nothing if it rejects the command. */
   readonly apply: (command: Authored<Body<Shape>>, tables: Tables) => MetadataApplied
 }): NoInfer<
@@ -140,7 +142,18 @@ export function defineCommand<
   >
 > {
   type Command = Tagged<Kind, Body<Shape>>
-  const { kind, level, effect, needs, requestKind = kind, fields, prepare, atLevel, apply } = definition
+  const {
+    kind,
+    level,
+    effect,
+    needs,
+    requestKind = kind,
+    fields,
+    prepare,
+    atLevel,
+    problem,
+    apply,
+  } = definition
   const schema = z.strictObject({ kind: z.literal(kind), ...fields, ...(needs && { by: author.optional() }) })
   return {
     kind,
@@ -152,6 +165,7 @@ export function defineCommand<
     prepare: (request: Authored<Request>, controller) =>
       ({ kind, ...(prepare?.(request, controller) ?? request), by: request.by }) as Command,
     atLevel: (command, active) => ({ ...command, ...atLevel?.(command, active) }),
+    ...(problem && { problem }),
     apply,
   }
 }

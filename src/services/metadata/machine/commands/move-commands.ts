@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { requireLevel } from '../../../../base/errors.ts'
-import type { PartitionPlacement } from '../../../../base/topic.ts'
+import { REPLICATION_FACTOR_MAX, type PartitionPlacement } from '../../../../base/topic.ts'
 import {
   beginChange,
   cancelChange,
@@ -13,13 +13,7 @@ import {
 import type { OperationSubject } from '../../port/operation.ts'
 import { doneWith, IGNORED } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
-import {
-  defineCommand,
-  FIELD,
-  keepsFactorAt,
-  REPLICATION_FACTOR_LEVEL,
-  REPLICATION_FACTOR_MAX,
-} from './definition.ts'
+import { defineCommand, FIELD, keepsFactorAt, REPLICATION_FACTOR_LEVEL } from './definition.ts'
 import { countReplaced } from './replacement-commands.ts'
 
 // The steps by which the controller moves one partition. It repeats them freely, so a late one is ignored.

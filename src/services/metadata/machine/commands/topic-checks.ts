@@ -1,11 +1,12 @@
 import type { Author } from '../../../access/principal.ts'
 import { GROUP_ID_MAX, type BrokerId } from '../../../../base/ids.ts'
 import type { ChangeOf, ConfigProblem, Difference } from '../../../../base/settings.ts'
-import { topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import { hasKeyIndex, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX, replicationFactorOf, type Topic } from '../../../../base/topic.ts'
 import type { CommandProblem } from '../outcomes.ts'
 import type { MemberTable } from '../tables/member-table.ts'
 import type { Tables } from '../tables/tables.ts'
+import { changeProblem, configProblem } from '../topic-config.ts'
 
 export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 
@@ -41,8 +42,52 @@ export function revisionProblem({ name, revision }: Topic, ifRevision?: number):
   }
 }
 
+export function creationProblem(
+  { partitions, config, by }: { partitions: Replicas; config: TopicConfig; by?: Author | undefined },
+  tables: Tables,
+): CommandProblem | undefined {
+  const replicationFactor = partitions[0]!.length
+  return (
+    newPartitionsProblem({ before: 0, added: partitions, replicationFactor, by }, tables) ??
+    invalidConfig(configProblem(config, replicationFactor))
+  )
+}
+
+interface Alteration {
+  readonly ifRevision?: number | undefined
+  readonly config?: ChangeOf<TopicConfig> | undefined
+  readonly addPartitions?: { readonly after: number; readonly replicas: Replicas } | undefined
+  readonly by?: Author | undefined
+}
+
+export function alterationProblem(
+  topic: Topic,
+  change: Alteration,
+  tables: Tables,
+): CommandProblem | undefined {
+  const { addPartitions, by } = change
+  const before = topic.partitions.length
+  const replicationFactor = replicationFactorOf(topic.partitions[0]!)
+  const config = topicSettings.merge(topic.config, change.config ?? {})
+  const problem =
+    revisionProblem(topic, change.ifRevision) ??
+    invalidConfig(changeProblem(topic.config, config, replicationFactor))
+  if (problem !== undefined || addPartitions === undefined) return problem
+  if (hasKeyIndex(config))
+    return {
+      code: 'invalid-config',
+      detail: `Topic '${topic.name}' has a key index or is compacted, so its number of partitions is fixed.`,
+      hint: 'More partitions would move keys away from their records. Copy the records to a new topic instead.',
+    }
+  if (addPartitions.after !== before) {
+    const detail = `Topic '${topic.name}' received new partitions in the meantime.`
+    return { code: 'etag-mismatch', detail, hint: 'Read the topic again, then retry.' }
+  }
+  return newPartitionsProblem({ before, added: addPartitions.replicas, replicationFactor, by }, tables)
+}
+
 /** Validates the partitions that `by` adds to a topic that has `before`. */
-export function newPartitionsProblem(
+function newPartitionsProblem(
   {
     before,
     added,

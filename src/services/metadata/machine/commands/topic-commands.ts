@@ -3,14 +3,10 @@ import type { Author } from '../../../access/principal.ts'
 import { configError, requireLevel, SynodError } from '../../../../base/errors.ts'
 import { groupId, topicId } from '../../../../base/ids.ts'
 import { describeDifferences } from '../../../../base/settings.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  hasKeyIndex,
-  topicSettings,
-  type TopicConfig,
-} from '../../../../base/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
 import {
   PARTITIONS_PER_TOPIC_MAX,
+  REPLICATION_FACTOR_MAX,
   replicationFactorOf,
   TOPIC_NAME_HINT,
   type PartitionPlacement,
@@ -19,11 +15,11 @@ import {
 import { doneWith, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 import type { TopicEntry } from '../tables/topic-table.ts'
-import { changeProblem, configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
+import { configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
 import { defineCommand, FIELD, type ControllerView } from './definition.ts'
 import {
-  invalidConfig,
-  newPartitionsProblem,
+  alterationProblem,
+  creationProblem,
   revisionProblem,
   topicDifferences,
   topicGone,
@@ -41,6 +37,7 @@ const configChange = z
     topicSettings.map<{ [Name in keyof TopicConfig]: z.ZodType<TopicConfig[Name]> }>((setting) => {
       if (setting.kind === 'flag') return z.boolean()
       if (setting.kind === 'word') return z.enum(setting.words)
+      if (setting.kind === 'text') return z.string().nullable()
       return setting.nullMeans === undefined ? whole : whole.nullable()
     }),
   )
@@ -52,6 +49,8 @@ interface TopicRequest {
   readonly config: Partial<TopicConfig>
   /** The total number. In any field of a request, null means that the client did not specify a value. */
   readonly partitions: number | null
+  /** Of the new partitions, if the client has chosen them. */
+  readonly replicas?: Replicas | undefined
 }
 
 const createTopic = defineCommand({
@@ -81,6 +80,7 @@ const createTopic = defineCommand({
     // An existing topic keeps its placement.
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
+      chosenReplicas(request, request.partitions ?? 1, controller) ??
       controller.place(request.partitions ?? 1, request.replicationFactor)
     const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
     const factor =
@@ -98,6 +98,7 @@ const createTopic = defineCommand({
     if (name.startsWith('_')) requireLevel(level, 2, 'A topic name that begins with an underscore')
     return { asked: { ...asked, config: settingsAt(level, asked.config) }, config: settingsAt(level, config) }
   },
+  problem: creationProblem,
   apply(command, tables) {
     const { name, config, createdAtMs, by } = command
     const former = formerResult(command.requestId, tables)
@@ -106,10 +107,7 @@ const createTopic = defineCommand({
     if (existing?.createdBy === command.requestId)
       return doneWith({ created: true, topicId: existing.topic.id })
     if (existing !== undefined) return compare(existing.topic, command.asked)
-    const replicationFactor = command.partitions[0]!.length
-    const problem =
-      newPartitionsProblem({ before: 0, added: command.partitions, replicationFactor, by }, tables) ??
-      invalidConfig(configProblem(config, replicationFactor))
+    const problem = creationProblem(command, tables)
     if (problem !== undefined) return rejectWith(problem)
     const id = topicId(`t${tables.allocate('nextTopic')}`)
     const partitions = newPartitions(0, command.partitions, tables)
@@ -145,6 +143,7 @@ const alterTopic = defineCommand({
       throw new SynodError('invalid-config', detail, { hint })
     }
     const factor = replicationFactorOf(partitions[0]!)
+    const chosen = chosenReplicas(request, asked - before, controller)
     return {
       name,
       requestId: request.requestId,
@@ -152,11 +151,15 @@ const alterTopic = defineCommand({
       config: request.config,
       addPartitions:
         asked > before
-          ? { after: before, replicas: controller.place(asked - before, factor, before) }
+          ? { after: before, replicas: chosen ?? controller.place(asked - before, factor, before) }
           : undefined,
     }
   },
   atLevel: ({ config }, level) => ({ config: config && settingsAt(level, config) }),
+  problem(command, tables) {
+    const topic = tables.topics.get(command.name)?.topic
+    return topic === undefined ? topicGone(command.name) : alterationProblem(topic, command, tables)
+  },
   apply(command, tables) {
     const { name, addPartitions, by } = command
     const former = formerResult(command.requestId, tables)
@@ -166,30 +169,10 @@ const alterTopic = defineCommand({
     const { topic } = entry
     const result = { topicId: topic.id }
     if (entry.alteredBy === command.requestId) return doneWith(result)
-    const before = topic.partitions.length
-    const replicationFactor = replicationFactorOf(topic.partitions[0]!)
-    const config = topicSettings.merge(topic.config, command.config ?? {})
-    const problem =
-      revisionProblem(topic, command.ifRevision) ??
-      invalidConfig(changeProblem(topic.config, config, replicationFactor))
+    const problem = alterationProblem(topic, command, tables)
     if (problem !== undefined) return rejectWith(problem)
-    if (addPartitions !== undefined) {
-      if (hasKeyIndex(config))
-        return rejectWith({
-          code: 'invalid-config',
-          detail: `Topic '${name}' has a key index or is compacted, so its number of partitions is fixed.`,
-          hint: 'More partitions would move keys away from their records. Copy the records to a new topic instead.',
-        })
-      if (addPartitions.after !== before) {
-        const detail = `Topic '${name}' received new partitions in the meantime.`
-        return rejectWith({ code: 'etag-mismatch', detail, hint: 'Read the topic again, then retry.' })
-      }
-      const misfit = newPartitionsProblem(
-        { before, added: addPartitions.replicas, replicationFactor, by },
-        tables,
-      )
-      if (misfit !== undefined) return rejectWith(misfit)
-    }
+    const before = topic.partitions.length
+    const config = topicSettings.merge(topic.config, command.config ?? {})
     const isConfigSame = sameConfig(topic.config, config)
     if (isConfigSame && addPartitions === undefined) return doneWith(result)
     const added = newPartitions(before, addPartitions?.replicas ?? [], tables)
@@ -242,6 +225,24 @@ function existingTopic(name: string, { metadata }: ControllerView): Topic {
   const topic = metadata.topic(name)
   if (topic !== undefined) return topic
   throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+}
+
+/** Apply checks that the partitions have equally many, different brokers. */
+function chosenReplicas(
+  { replicas }: TopicRequest,
+  count: number,
+  { metadata }: ControllerView,
+): Replicas | undefined {
+  if (replicas === undefined) return undefined
+  if (replicas.length !== count || !replicasByPartition.safeParse(replicas).success)
+    throw new SynodError('invalid-config', `The chosen replicas do not fit ${count} new partitions.`, {
+      hint: `Name 1 to ${REPLICATION_FACTOR_MAX} brokers for each of at most ${PARTITIONS_PER_TOPIC_MAX} partitions.`,
+    })
+  const unfit = replicas.flat().find((id) => metadata.broker(id)?.membership !== 'active')
+  if (unfit === undefined) return replicas
+  throw new SynodError('not-enough-brokers', `Broker ${unfit} is not a member, or is being drained.`, {
+    hint: 'Choose other brokers.',
+  })
 }
 
 /** The result of a duplicate whose topic has since been changed or deleted. */

@@ -1,0 +1,77 @@
+import { DEFAULT_TOPIC_CONFIG } from '../../../base/topic-settings.ts'
+import { REPLICATION_FACTOR_DEFAULT } from '../../../base/topic.ts'
+import { KafkaNodes } from '../brokers.ts'
+import type { KafkaCall } from '../handler.ts'
+import { KafkaError } from '../wire/errors.ts'
+import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
+import { CONFIG_OPERATION } from './config-values.ts'
+import { TOPIC_CONFIGS } from './topic-config-table.ts'
+
+/** The brokers' names for the defaults of topics. Tools read them to see what a new topic would get. */
+const TOPIC_DEFAULTS = {
+  'compression.type': 'compression.type',
+  'log.cleaner.delete.retention.ms': 'delete.retention.ms',
+  'log.cleanup.policy': 'cleanup.policy',
+  'log.message.timestamp.type': 'message.timestamp.type',
+  'log.retention.bytes': 'retention.bytes',
+  'log.retention.ms': 'retention.ms',
+  'message.max.bytes': 'max.message.bytes',
+  'min.insync.replicas': 'min.insync.replicas',
+}
+
+/** The empty name stands for what an administrator has set for all brokers, which is nothing. */
+export const BROKER_RESOURCE: ConfigResource = {
+  list({ call }) {
+    call.caller.authorize({ rule: 'credentials' })
+    return new KafkaNodes(call).all.map(({ nodeId }) => String(nodeId))
+  },
+  async describe(name, { call }) {
+    call.caller.authorize({ rule: 'credentials' })
+    const self = String(call.caller.ports.cluster.broker)
+    if (name === '') return []
+    if (name === self) return brokerEntries(call)
+    throw new KafkaError('INVALID_REQUEST', `This is broker ${self}, which knows only its own settings.`)
+  },
+  async alter(_name, { edits }, { call }) {
+    call.caller.authorize({ rule: 'operate' })
+    // After a reassignment, Kafka's tool deletes the throttles of all brokers.
+    if (edits.every(({ configOperation }) => configOperation === CONFIG_OPERATION.delete)) return
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      'The settings of a broker are read-only here. Change them in its configuration file.',
+    )
+  },
+}
+
+function brokerEntries(call: KafkaCall): ConfigEntry[] {
+  const { ports, options } = call.caller
+  const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, ports.cluster.brokers().length)
+  const newTopic = { config: DEFAULT_TOPIC_CONFIG, replicationFactor }
+  const own = {
+    'auto.create.topics.enable': options.autoCreateTopics,
+    'broker.id': ports.cluster.broker,
+    'default.replication.factor': replicationFactor,
+    'delete.topic.enable': true,
+    'node.id': ports.cluster.broker,
+    'num.partitions': call.options.partitions,
+  }
+  return [
+    ...Object.entries(own).map(([name, value]) => ({
+      name,
+      value: String(value),
+      type: typeof value === 'boolean' ? ('boolean' as const) : ('int' as const),
+      configSource: CONFIG_SOURCE.brokerFile,
+      readOnly: true,
+    })),
+    ...Object.entries(TOPIC_DEFAULTS).map(([name, ofTopic]) => {
+      const row = TOPIC_CONFIGS.get(ofTopic)!
+      return {
+        name,
+        value: row.read(newTopic),
+        type: row.kind.type,
+        configSource: CONFIG_SOURCE.default,
+        readOnly: true,
+      }
+    }),
+  ]
+}

@@ -1,0 +1,36 @@
+import type { Administration } from '../../service/administration.ts'
+import type { KafkaCall } from '../handler.ts'
+import type { ConfigEdit, CONFIG_TYPE } from './config-values.ts'
+
+/** Where a value comes from, by Kafka's numbers. */
+export const CONFIG_SOURCE = { topic: 1, brokerFile: 4, default: 5, group: 8 } as const
+
+export interface ConfigEntry {
+  readonly name: string
+  readonly value: string
+  readonly type: keyof typeof CONFIG_TYPE
+  readonly configSource: (typeof CONFIG_SOURCE)[keyof typeof CONFIG_SOURCE]
+  readonly readOnly?: boolean
+  readonly documentation?: string | undefined
+}
+
+/** A request about settings. */
+export interface ConfigRequest {
+  readonly call: KafkaCall
+  readonly admin: Administration
+}
+
+export interface ConfigChange {
+  readonly edits: readonly ConfigEdit[]
+  /** The settings that the edits omit return to their defaults. */
+  readonly replacesAll: boolean
+  readonly validateOnly: boolean
+}
+
+/** A kind of thing that has settings. Each method authorizes the caller. */
+export interface ConfigResource {
+  /** The names that the caller may see. */
+  list(request: ConfigRequest): readonly string[] | Promise<readonly string[]>
+  describe(name: string, request: ConfigRequest): Promise<readonly ConfigEntry[]>
+  alter(name: string, change: ConfigChange, request: ConfigRequest): Promise<void>
+}

@@ -1,0 +1,52 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { SynodError } from '../../../base/errors.ts'
+import type { KafkaCall } from '../handler.ts'
+import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
+
+/** So many parts of one request are under way at once. */
+const RUNNING_MAX = 8
+
+/** What a response says about one part of the request. */
+export type ItemResult<Fields = object> = Partial<Fields> & {
+  readonly errorCode?: number
+  readonly errorMessage: string | null
+}
+
+/**
+ * Works through the parts of a request, such as its topics, and returns their results in order. Each part fails by itself, and one
+ * that is named twice fails without being tried. It pauses for other callers and for the caller's limit, and stops if the client leaves.
+ */
+export async function eachItem<Item, Fields extends object = object>(
+  call: KafkaCall,
+  items: readonly Item[],
+  keyOf: (item: Item) => string,
+  work: (item: Item) => Promise<Fields | void>,
+): Promise<(readonly [Item, ItemResult<Fields>])[]> {
+  const { signal, caller } = call
+  const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
+  for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })
+  const attempt = async ({ item, isRepeated }: { item: Item; isRepeated: boolean }) => {
+    try {
+      if (isRepeated) throw new KafkaError('INVALID_REQUEST', 'The request names it more than once.')
+      return [item, { errorMessage: null, ...(await work(item)) }] as const
+    } catch (error) {
+      return [item, call.failure(error)] as const
+    }
+  }
+  const distinct = [...byKey.values()]
+  const results = []
+  let stopped: KafkaFailure | undefined
+  for (let first = 0; first < distinct.length; first += RUNNING_MAX) {
+    const some = distinct.slice(first, first + RUNNING_MAX)
+    if (first > 0 && !signal.aborted)
+      await (caller.meter.payOff('requestsPerSecond', () => !signal.aborted) ?? nextTurn())
+    if (first > 0 && signal.aborted) {
+      stopped ??= call.failure(
+        new SynodError('draining', 'The connection is closing, so this was not tried.'),
+      )
+      for (const { item } of some) results.push([item, stopped] as const)
+    } else results.push(...(await Promise.all(some.map(attempt))))
+  }
+  caller.meter.payPartitions(items.length)
+  return results as (readonly [Item, ItemResult<Fields>])[]
+}

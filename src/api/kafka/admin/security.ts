@@ -1,0 +1,43 @@
+import { kafkaApi } from '../handler.ts'
+import { KafkaError } from '../wire/errors.ts'
+
+// Keys and their grants replace Kafka's ACLs, quotas and SCRAM users. Tools ask for those anyway, and fail without a response.
+
+/** What a Kafka broker without an authorizer responds. */
+function noAcls(): never {
+  throw new KafkaError(
+    'SECURITY_DISABLED',
+    'Synod has no ACLs: each key has its own grants. See them with `synod key list`, and change them with `synod key alter`.',
+  )
+}
+
+export const SECURITY_APIS = [
+  kafkaApi('DescribeAcls', { scope: 'cluster', handle: noAcls, reject: (_request, failure) => failure }),
+  kafkaApi('CreateAcls', {
+    scope: 'cluster',
+    handle: noAcls,
+    reject: ({ creations }, failure) => ({ results: creations.map(() => failure) }),
+  }),
+  kafkaApi('DeleteAcls', {
+    scope: 'cluster',
+    handle: noAcls,
+    reject: ({ filters }, failure) => ({ filterResults: filters.map(() => failure) }),
+  }),
+  kafkaApi('DescribeClientQuotas', {
+    scope: 'cluster',
+    handle: () => ({ errorMessage: null, entries: [] }),
+    reject: (_request, failure) => ({ ...failure, entries: null }),
+  }),
+  kafkaApi('DescribeUserScramCredentials', {
+    scope: 'cluster',
+    handle({ users }, call) {
+      const missing = new KafkaError(
+        'RESOURCE_NOT_FOUND',
+        'The users of Synod are its keys. See `synod key list`.',
+      )
+      const failure = call.failure(missing)
+      return { errorMessage: null, results: (users ?? []).map(({ name }) => ({ user: name, ...failure })) }
+    },
+    reject: (_request, failure) => failure,
+  }),
+]

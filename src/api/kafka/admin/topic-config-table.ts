@@ -1,0 +1,164 @@
+import { inSyncNeeded, majority } from '../../../base/majority.ts'
+import { isCompacted, TOPIC_SETTINGS, type TopicConfig } from '../../../base/topic-settings.ts'
+import { LONG_MAX, wholeConfig, wordConfig, type ConfigKind, type ConfigValues } from './config-values.ts'
+
+/** What the settings of a topic depend on. */
+export interface TopicShape {
+  readonly config: TopicConfig
+  readonly replicationFactor: number
+}
+
+export interface TopicConfigRow {
+  readonly kind: ConfigKind
+  /** The value in force, unless the stored text has one. */
+  read(topic: TopicShape): string
+  /** The setting of Synod that it stands for. Without one, the stored text is its only home. */
+  readonly field?: keyof TopicConfig
+  /** The value of that setting, rounded into its bounds. */
+  write?(
+    value: string,
+    around: { all: ConfigValues; replicationFactor: number },
+  ): TopicConfig[keyof TopicConfig]
+  readonly isIgnored?: true
+  /** Kafka 4 no longer has it, but older tools set it. It is listed only if it is set. */
+  readonly isRetired?: true
+}
+
+/** Kafka's default for `max.message.bytes` is 1 MiB plus this much. */
+export const BATCH_OVERHEAD_BYTES = 12
+
+const int = (min: number) => wholeConfig('int', min)
+const long = (min: number) => wholeConfig('long', min)
+const flag = wordConfig('boolean', 'true', 'false')
+const ratio: ConfigKind = {
+  type: 'double',
+  allowed: 'a number from 0 to 1',
+  accepts: (text) => /^[\d.eE-]{1,30}$/.test(text) && Number(text) >= 0 && Number(text) <= 1,
+}
+const replicaList: ConfigKind = {
+  type: 'list',
+  allowed: '* or a list of PARTITION:BROKER',
+  accepts: (text) => /^(?:\*|\d+:\d+)$/.test(text),
+}
+const release: ConfigKind = {
+  type: 'string',
+  allowed: 'a version of Kafka',
+  accepts: (text) => /^\d[\w.-]{0,20}$/.test(text),
+}
+
+const ignored = (kind: ConfigKind, byDefault: string | number): TopicConfigRow => ({
+  kind,
+  read: () => String(byDefault),
+  isIgnored: true,
+})
+
+function within(value: number, { min, max }: { readonly min: number; readonly max: number }): number {
+  return Math.min(max, Math.max(min, value))
+}
+
+/** Kafka writes "no limit" as −1, and Synod as null. */
+function limit(field: 'retentionMs' | 'retentionBytes'): TopicConfigRow {
+  return {
+    kind: long(-1),
+    field,
+    read: ({ config }) => String(config[field] ?? -1),
+    write: (value) => (Number(value) < 0 ? null : within(Number(value), TOPIC_SETTINGS[field])),
+  }
+}
+
+function duration(field: 'compactAfterMs' | 'tombstoneMs'): TopicConfigRow {
+  return {
+    kind: long(0),
+    field,
+    read: ({ config }) => String(config[field]),
+    write: (value) => within(Number(value), TOPIC_SETTINGS[field]),
+  }
+}
+
+/** Every topic setting of Kafka 4.4. docs/kafka-admin.md explains those that have an effect. */
+export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
+  Object.entries<TopicConfigRow>({
+    'retention.ms': limit('retentionMs'),
+    'retention.bytes': limit('retentionBytes'),
+    'delete.retention.ms': duration('tombstoneMs'),
+    'min.compaction.lag.ms': duration('compactAfterMs'),
+    'max.compaction.lag.ms': {
+      kind: long(1),
+      field: 'compactWithinMs',
+      read: ({ config: { compactAfterMs, compactWithinMs } }) =>
+        compactWithinMs === null ? LONG_MAX : String(compactAfterMs + compactWithinMs),
+      // Kafka counts from the append, and Synod from the end of the minimum.
+      write: (value, { all }) =>
+        Number.isSafeInteger(Number(value))
+          ? within(
+              Number(value) - Number(all.get('min.compaction.lag.ms') ?? 0),
+              TOPIC_SETTINGS.compactWithinMs,
+            )
+          : null,
+    },
+    'cleanup.policy': {
+      kind: wordConfig('list', 'compact', 'delete'),
+      field: 'cleanup',
+      read: ({ config }) =>
+        [isCompacted(config) && 'compact', config.cleanup.endsWith('delete') && 'delete']
+          .filter(Boolean)
+          .join(','),
+      write: (value) => value.split(',').sort().join('-') || 'none',
+    },
+    'min.insync.replicas': {
+      kind: int(1),
+      field: 'minInSync',
+      read: ({ config, replicationFactor }) => String(inSyncNeeded(replicationFactor, config.minInSync)),
+      // Kafka too never asks for more than all replicas.
+      write(value, { replicationFactor }) {
+        const count = Math.min(Number(value), replicationFactor)
+        return count > majority(replicationFactor) ? count : null
+      },
+    },
+    'max.message.bytes': {
+      kind: int(0),
+      read: ({ config }) =>
+        String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_OVERHEAD_BYTES),
+    },
+    'message.timestamp.type': {
+      kind: wordConfig('string', 'CreateTime', 'LogAppendTime'),
+      read: () => 'CreateTime',
+    },
+
+    'compression.gzip.level': ignored(int(-1), -1),
+    'compression.lz4.level': ignored(int(1), 9),
+    'compression.type': ignored(
+      wordConfig('string', 'uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
+      'producer',
+    ),
+    'compression.zstd.level': ignored(int(-131_072), 3),
+    'errors.deadletterqueue.group.enable': ignored(flag, 'false'),
+    'file.delete.delay.ms': ignored(long(0), 60_000),
+    'flush.messages': ignored(long(1), LONG_MAX),
+    'flush.ms': ignored(long(0), LONG_MAX),
+    'follower.replication.throttled.replicas': ignored(replicaList, ''),
+    'index.interval.bytes': ignored(int(0), 4_096),
+    'leader.replication.throttled.replicas': ignored(replicaList, ''),
+    'local.retention.bytes': ignored(long(-2), -2),
+    'local.retention.ms': ignored(long(-2), -2),
+    'max.decompressed.message.bytes': ignored(int(1), 2_147_483_639),
+    'message.timestamp.after.max.ms': ignored(long(0), 3_600_000),
+    'message.timestamp.before.max.ms': ignored(long(0), LONG_MAX),
+    'min.cleanable.dirty.ratio': ignored(ratio, 0.5),
+    preallocate: ignored(flag, 'false'),
+    'remote.copy.lag.bytes': ignored(long(-1), -1),
+    'remote.copy.lag.ms': ignored(long(-1), 0),
+    'remote.log.copy.disable': ignored(flag, 'false'),
+    'remote.log.delete.on.disable': ignored(flag, 'false'),
+    'remote.storage.enable': ignored(flag, 'false'),
+    'segment.bytes': ignored(int(14), 1_073_741_824),
+    'segment.index.bytes': ignored(int(4), 10_485_760),
+    'segment.jitter.ms': ignored(long(0), 0),
+    'segment.ms': ignored(long(1), 604_800_000),
+    'unclean.leader.election.enable': ignored(flag, 'false'),
+
+    'message.downconversion.enable': { ...ignored(flag, 'true'), isRetired: true },
+    'message.format.version': { ...ignored(release, '3.0-IV1'), isRetired: true },
+    'message.timestamp.difference.max.ms': { ...ignored(long(0), LONG_MAX), isRetired: true },
+  }),
+)

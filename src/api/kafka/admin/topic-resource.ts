@@ -1,0 +1,35 @@
+import { replicationFactorOf, type Topic } from '../../../base/topic.ts'
+import { visibleTopics } from '../../service/topics.ts'
+import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
+import { TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
+import { editTopicConfig, topicConfigValues } from './topic-config.ts'
+
+export const TOPIC_RESOURCE: ConfigResource = {
+  list: ({ call }) => visibleTopics(call.caller).map(({ name }) => name),
+  async describe(name, { call, admin }) {
+    call.caller.authorize({ rule: 'see-topic', topic: name })
+    return topicConfigEntries(shapeOf(await admin.topic(name)))
+  },
+  alter: (name, { edits, replacesAll }, { admin }) =>
+    admin.alterTopic(name, (topic) => ({
+      partitions: undefined,
+      config: editTopicConfig(shapeOf(topic), edits, replacesAll),
+    })),
+}
+
+export function topicConfigEntries(topic: TopicShape): ConfigEntry[] {
+  const values = topicConfigValues(topic)
+  return [...TOPIC_CONFIGS]
+    .filter(([name, { isRetired }]) => isRetired !== true || values.has(name))
+    .map(([name, row]) => ({
+      name,
+      value: values.get(name) ?? row.read(topic),
+      type: row.kind.type,
+      configSource: values.has(name) ? CONFIG_SOURCE.topic : CONFIG_SOURCE.default,
+      documentation: row.isIgnored ? 'Synod stores this setting, but it has no effect.' : undefined,
+    }))
+}
+
+function shapeOf({ config, partitions }: Topic): TopicShape {
+  return { config, replicationFactor: replicationFactorOf(partitions[0]!) }
+}

@@ -1,0 +1,196 @@
+import type { BrokerId } from '../../../base/ids.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../base/topic-settings.ts'
+import {
+  isInternalTopic,
+  PARTITIONS_PER_TOPIC_MAX,
+  REPLICATION_FACTOR_DEFAULT,
+  REPLICATION_FACTOR_MAX,
+  replicationFactorOf,
+  RESERVED_TOPIC_PREFIX,
+  TOPIC_NAME,
+  TOPIC_NAME_HINT,
+} from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import { Administration } from '../../service/administration.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
+import { NO_UUID } from '../wire/codec.ts'
+import { KafkaError } from '../wire/errors.ts'
+import type { Request } from '../wire/messages.ts'
+import { eachItem } from './each-item.ts'
+import { editTopicConfig, KAFKA_TOPIC } from './topic-config.ts'
+import { topicConfigEntries } from './topic-resource.ts'
+
+type AskedTopic = Request<'CreateTopics'>['topics'][number]
+
+/** For a number of partitions or replicas: the broker's default. */
+const UNSET = -1
+
+const createTopics = kafkaApi('CreateTopics', {
+  scope: 'topic',
+  async handle({ topics, validateOnly }, call) {
+    const admin = new Administration(call.caller, { isDryRun: validateOnly })
+    const results = await eachItem(call, topics, nameOf, (asked) => create(asked, admin, call))
+    await admin.finish()
+    return { topics: results.map(([{ name }, result]) => ({ name, ...result })) }
+  },
+  reject: ({ topics }, failure) => ({ topics: topics.map(({ name }) => ({ name, ...failure })) }),
+})
+
+async function create(asked: AskedTopic, admin: Administration, call: KafkaCall) {
+  const { caller } = call
+  const { name } = asked
+  caller.authorize({ rule: 'manage', topic: name })
+  if (!TOPIC_NAME.test(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', TOPIC_NAME_HINT)
+  if (isInternalTopic(name))
+    throw new KafkaError(
+      'INVALID_TOPIC_EXCEPTION',
+      `Names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
+    )
+  const layout = asked.assignments.length > 0 ? assignedLayout(asked, call) : countedLayout(asked, call)
+  const replicationFactor =
+    layout.replicationFactor ?? Math.min(REPLICATION_FACTOR_DEFAULT, caller.ports.cluster.brokers().length)
+  const edited = editTopicConfig({ config: DEFAULT_TOPIC_CONFIG, replicationFactor }, asked.configs)
+  const config = { ...KAFKA_TOPIC, ...edited }
+  const topic = await admin.createTopic(name, { ...layout, config })
+  const shape = {
+    config: topic?.config ?? topicSettings.merge(DEFAULT_TOPIC_CONFIG, config),
+    replicationFactor: topic === undefined ? replicationFactor : replicationFactorOf(topic.partitions[0]!),
+  }
+  return {
+    topicId: topic && kafkaTopicId(caller, topic),
+    numPartitions: layout.partitions,
+    replicationFactor: shape.replicationFactor,
+    configs: topicConfigEntries(shape),
+  }
+}
+
+function countedLayout({ numPartitions, replicationFactor }: AskedTopic, { options }: KafkaCall) {
+  if (replicationFactor !== UNSET && (replicationFactor < 1 || replicationFactor > REPLICATION_FACTOR_MAX))
+    throw new KafkaError(
+      'INVALID_REPLICATION_FACTOR',
+      `The replication factor must be 1 to ${REPLICATION_FACTOR_MAX}, or -1 for the default, not ${replicationFactor}.`,
+    )
+  return {
+    partitions: checkedCount(numPartitions === UNSET ? options.partitions : numPartitions),
+    replicationFactor: replicationFactor === UNSET ? undefined : replicationFactor,
+  }
+}
+
+function assignedLayout({ numPartitions, replicationFactor, assignments }: AskedTopic, call: KafkaCall) {
+  if (numPartitions !== UNSET || replicationFactor !== UNSET)
+    throw new KafkaError(
+      'INVALID_REQUEST',
+      'With assignments, the numbers of partitions and replicas must be -1.',
+    )
+  const partitions = checkedCount(assignments.length)
+  const sorted = assignments.toSorted((a, b) => a.partitionIndex - b.partitionIndex)
+  if (sorted.some(({ partitionIndex }, index) => partitionIndex !== index))
+    throw new KafkaError(
+      'INVALID_REPLICA_ASSIGNMENT',
+      'Number the partitions from 0, without gaps or repetitions.',
+    )
+  const factor = sorted[0]!.brokerIds.length
+  const replicas = sorted.map(({ brokerIds }) => assignedBrokersOf(call, brokerIds, factor))
+  return { partitions, replicationFactor: factor, replicas }
+}
+
+function checkedCount(count: number): number {
+  if (count >= 1 && count <= PARTITIONS_PER_TOPIC_MAX) return count
+  throw new KafkaError(
+    'INVALID_PARTITIONS',
+    `A topic has 1 to ${PARTITIONS_PER_TOPIC_MAX} partitions, not ${count}.`,
+  )
+}
+
+/** The controller checks the same, but its errors cannot say that an assignment is at fault. */
+export function assignedBrokersOf(
+  { caller }: KafkaCall,
+  ids: readonly number[],
+  count = ids.length,
+): readonly BrokerId[] {
+  const invalid = (detail: string) => new KafkaError('INVALID_REPLICA_ASSIGNMENT', detail)
+  if (ids.length < 1 || ids.length > REPLICATION_FACTOR_MAX || new Set(ids).size < ids.length)
+    throw invalid(`A partition needs 1 to ${REPLICATION_FACTOR_MAX} different brokers.`)
+  if (ids.length !== count)
+    throw invalid(`A partition has ${ids.length} replicas, but the others have ${count}.`)
+  const members = caller.ports.cluster.brokers()
+  return ids.map((id) => {
+    const member = members.find((each) => each.id === id)
+    if (member?.membership !== 'active') throw invalid(`Broker ${id} is not a member, or is being drained.`)
+    return member.id
+  })
+}
+
+const createPartitions = kafkaApi('CreatePartitions', {
+  scope: 'topic',
+  async handle({ topics, validateOnly }, call) {
+    const admin = new Administration(call.caller, { isDryRun: validateOnly })
+    const results = await eachItem(call, topics, nameOf, (asked) => grow(asked, admin, call))
+    await admin.finish()
+    return { results: results.map(([{ name }, result]) => ({ name, ...result })) }
+  },
+  reject: ({ topics }, failure) => ({ results: topics.map(({ name }) => ({ name, ...failure })) }),
+})
+
+async function grow(
+  { name, count, assignments }: Request<'CreatePartitions'>['topics'][number],
+  admin: Administration,
+  call: KafkaCall,
+): Promise<void> {
+  call.caller.authorize({ rule: 'manage', topic: name })
+  const { partitions } = await admin.topic(name)
+  if (count <= partitions.length)
+    throw new KafkaError(
+      'INVALID_PARTITIONS',
+      `Topic '${name}' already has ${partitions.length} partitions. Ask for more.`,
+    )
+  const added = checkedCount(count) - partitions.length
+  if (assignments !== null && assignments.length !== added)
+    throw new KafkaError(
+      'INVALID_REPLICA_ASSIGNMENT',
+      `The request adds ${added} partitions, but assigns ${assignments.length}.`,
+    )
+  const factor = replicationFactorOf(partitions[0]!)
+  const replicas = assignments?.map(({ brokerIds }) => assignedBrokersOf(call, brokerIds, factor))
+  await admin.alterTopic(name, () => ({ partitions: count, replicas, config: {} }))
+}
+
+type DoomedTopic = Request<'DeleteTopics'>['topics'][number]
+
+const deleteTopics = kafkaApi('DeleteTopics', {
+  scope: 'topic',
+  async handle(request, call) {
+    const admin = new Administration(call.caller)
+    const keyOf = ({ name, topicId }: DoomedTopic) => `${topicId} ${name}`
+    const results = await eachItem(call, doomedTopics(request), keyOf, (asked) => remove(asked, admin, call))
+    await admin.finish()
+    return { responses: results.map(([asked, result]) => ({ ...asked, ...result })) }
+  },
+  reject: (request, failure) => ({
+    responses: doomedTopics(request).map((asked) => ({ ...asked, ...failure })),
+  }),
+})
+
+function doomedTopics({ topics, topicNames }: Request<'DeleteTopics'>): DoomedTopic[] {
+  return [...topics, ...topicNames.map((name) => ({ name, topicId: NO_UUID }))]
+}
+
+async function remove({ name, topicId }: DoomedTopic, admin: Administration, { caller }: KafkaCall) {
+  if ((name === null) === (topicId === NO_UUID))
+    throw new KafkaError('INVALID_REQUEST', 'Name a topic either by its name or by its id.')
+  if (name !== null) return { topicId: kafkaTopicId(caller, await admin.deleteTopic(name)) }
+  await admin.catchUp()
+  const topic = topicOfKafkaId(caller, topicId)
+  // Ids can be guessed, and a denial would reveal the name.
+  if (topic === undefined || !permits(caller.principal.grants, 'see-topic', { topic: topic.name }))
+    throw new KafkaError('UNKNOWN_TOPIC_ID', 'No topic has this id.')
+  await admin.deleteTopic(topic.name)
+  return { name: topic.name }
+}
+
+function nameOf({ name }: { readonly name: string }): string {
+  return name
+}
+
+export const TOPIC_APIS = [createTopics, createPartitions, deleteTopics]

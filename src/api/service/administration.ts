@@ -1,0 +1,157 @@
+import { hasCode, rejectInternalTopic, SynodError } from '../../base/errors.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import { AUDIT_TOPIC, type Topic, type TopicChange, type TopicSpec } from '../../base/topic.ts'
+import { authorOf, type Author } from '../../services/access/principal.ts'
+import { auditError, auditSuccess, checkRecordable, isDenial } from './audit.ts'
+import type { Caller, Need } from './caller.ts'
+import { checkName } from './topics.ts'
+
+/** How often a change is computed again, because others keep changing its topic. */
+const ALTER_ATTEMPTS_MAX = 10
+
+/** A change, under the names that its HTTP route has in the audit log. */
+interface Change {
+  readonly operationId: string
+  readonly path: string
+  readonly need: Need
+}
+
+type Work<Result> = (by: Author, note: (fields: object) => void) => Promise<Result>
+
+/**
+ * The changes of one request that may hold many. Each is authorized, charged and recorded as its own HTTP request would be.
+ * A dry run records nothing.
+ */
+export class Administration {
+  readonly #caller: Caller
+  readonly #isDryRun: boolean
+  #caughtUp: Promise<void> | undefined
+  #hasChanged = false
+
+  constructor(caller: Caller, { isDryRun } = { isDryRun: false }) {
+    this.#caller = caller
+    this.#isDryRun = isDryRun
+  }
+
+  /**
+   * The topic as of the start of the request or later, for a caller that has been authorized. All lookups share one call to the
+   * controller. Errors: 'invalid-parameter', 'topic-not-found', 'no-leader', 'no-quorum'.
+   */
+  async topic(name: string): Promise<Topic> {
+    checkName('topic', name)
+    if (name !== AUDIT_TOPIC) rejectInternalTopic(name)
+    await this.catchUp()
+    const topic = this.#caller.ports.topics.known(name)
+    if (topic === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+    return topic
+  }
+
+  catchUp(): Promise<void> {
+    return (this.#caughtUp ??= this.#caller.ports.topics.catchUp())
+  }
+
+  /** Undefined for a dry run. Errors: 'topic-config-differs' if it exists at all, and those of `Topics.create`. */
+  createTopic(name: string, spec: TopicSpec): Promise<Topic | undefined> {
+    const { topics } = this.#caller.ports
+    return this.#run(ofTopic('createTopic', name), async (by, note) => {
+      checkName('topic', name)
+      rejectInternalTopic(name)
+      checkRecordable(name)
+      note(spec)
+      await this.catchUp()
+      if (topics.known(name) === undefined) {
+        if (this.#isDryRun) return topics.checkCreate(name, spec, by).then(() => undefined)
+        const { topic, created } = await topics.create(name, spec, by)
+        if (created) return topic
+      }
+      throw new SynodError('topic-config-differs', `Topic '${name}' already exists.`)
+    })
+  }
+
+  /** `changeOf` runs again if another request changes the topic first. Errors: its own, and those of `Topics.alter`. */
+  alterTopic(name: string, changeOf: (topic: Topic) => TopicChange): Promise<void> {
+    const { topics } = this.#caller.ports
+    return this.#run(ofTopic('alterTopic', name), async (by, note) => {
+      rejectInternalTopic(name)
+      for (let attempt = 1; ; attempt++) {
+        const topic = await this.topic(name)
+        const change = changeOf(topic)
+        note(change)
+        // Tools that mirror settings send the same ones every few minutes.
+        if (change.partitions === undefined && Object.keys(change.config).length === 0) return
+        try {
+          if (this.#isDryRun) await topics.checkAlter(name, change, by)
+          else await topics.alter(name, change, topic.revision, by)
+          return
+        } catch (error) {
+          if (!hasCode(error, 'etag-mismatch')) throw error
+          if (attempt === ALTER_ATTEMPTS_MAX)
+            throw new SynodError('overloaded', `Other requests keep changing topic '${name}'.`)
+          this.#caughtUp = undefined
+        }
+      }
+    })
+  }
+
+  deleteTopic(name: string): Promise<Topic> {
+    return this.#run(ofTopic('deleteTopic', name), async (by) => {
+      const topic = await this.topic(name)
+      await this.#caller.ports.topics.delete(name, undefined, by)
+      return topic
+    })
+  }
+
+  moveLeader(topic: Topic, partition: number, broker: BrokerId): Promise<void> {
+    const path = `/v1/topics/${topic.name}/partitions/${partition}/leader`
+    return this.#run({ operationId: 'moveLeader', path, need: OPERATE }, (_by, note) => {
+      note({ broker: String(broker) })
+      return this.#caller.ports.topics.moveLeader(topic, partition, broker)
+    })
+  }
+
+  moveReplicas(topic: Topic, partition: number, brokers: readonly BrokerId[]): Promise<unknown> {
+    const path = `/v1/topics/${topic.name}/partitions/${partition}/replicas`
+    return this.#run({ operationId: 'moveReplicas', path, need: OPERATE }, (by, note) => {
+      note({ brokers: brokers.map(String) })
+      return this.#caller.ports.operations.moveReplicas(topic, partition, brokers, by)
+    })
+  }
+
+  cancelOperation(id: string): Promise<unknown> {
+    const change = { operationId: 'cancelOperation', path: `/v1/operations/${id}/cancel`, need: OPERATE }
+    return this.#run(change, (by) => this.#caller.ports.operations.cancel(id, by))
+  }
+
+  /** Call it before the response, because the client's next request may go to any broker. */
+  async finish(): Promise<void> {
+    if (this.#hasChanged) await this.#caller.ports.topics.propagate()
+  }
+
+  /** The protocol records denials, as it does for every operation. */
+  async #run<Result>({ need, ...operation }: Change, work: Work<Result>): Promise<Result> {
+    const caller = this.#caller
+    caller.authorizeAgain(need)
+    caller.meter.pay('requestsPerSecond', 1)
+    const subject = { ...operation, changes: new Map<string, unknown>() }
+    const note = (fields: object): void => {
+      checkRecordable(fields)
+      subject.changes = new Map(Object.entries(fields).filter(([, value]) => value !== undefined))
+    }
+    if (this.#isDryRun) return work(authorOf(caller.principal), note)
+    try {
+      const result = await work(authorOf(caller.principal), note)
+      this.#hasChanged = true
+      auditSuccess(caller, subject)
+      return result
+    } catch (error) {
+      if (!isDenial(error)) auditError(caller, error, subject)
+      throw error
+    }
+  }
+}
+
+const OPERATE: Need = { rule: 'operate' }
+
+function ofTopic(operationId: string, topic: string): Change {
+  return { operationId, path: `/v1/topics/${topic.slice(0, 260)}`, need: { rule: 'manage', topic } }
+}

@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { produceRulesOf } from '../../../../src/api/kafka/admin/topic-config.ts'
+import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
+import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
+import { startKafkaCluster } from '../support/kafka-cluster.ts'
+
+const [TOPIC, BROKER] = [2, 4]
+const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
+const MIB = 1024 * 1024
+
+const cluster = await startKafkaCluster({ after }, 3, { 'kafka.partitions': '4' })
+const client = await cluster.connect()
+const other = await cluster.connect(2)
+const configOf = (name: string) => cluster.ports.topics.known(name)!.config
+const overHttp = (name: string, config: Partial<TopicConfig>) =>
+  cluster.ports.topics.alter(name, { partitions: undefined, config }, undefined, BY_OPERATOR)
+
+async function edit(
+  resourceName: string,
+  name: string,
+  value: string | null,
+  configOperation = SET,
+  at = client,
+) {
+  const resources = [{ resourceType: TOPIC, resourceName, configs: [{ name, value, configOperation }] }]
+  return (await at.call('IncrementalAlterConfigs', { resources })).responses[0]!.errorCode
+}
+
+/** As another broker reports them. */
+async function described(resourceName: string, which: 'set' | 'all' = 'set') {
+  const resources = [{ resourceType: TOPIC, resourceName, configurationKeys: null }]
+  const { configs } = (await other.call('DescribeConfigs', { resources })).results[0]!
+  const wanted = configs.filter(({ configSource }) => which === 'all' || configSource === 1)
+  return Object.fromEntries(wanted.map(({ name, value }) => [name, value]))
+}
+
+test('a setting takes effect within Synod’s bounds, and is reported back as it was set', async () => {
+  const { config: defaults } = await cluster.topic('mapped')
+  const cases: [string, string, Partial<TopicConfig>][] = [
+    ['retention.ms', '60000', { retentionMs: 60_000 }],
+    ['retention.ms', '1', { retentionMs: 1_000 }],
+    ['retention.ms', '-1', {}],
+    ['retention.ms', '9223372036854775807', { retentionMs: Number.MAX_SAFE_INTEGER }],
+    ['retention.bytes', '5', { retentionBytes: MIB }],
+    ['cleanup.policy', 'compact', { cleanup: 'compact' }],
+    ['cleanup.policy', 'delete,compact', { cleanup: 'compact-delete' }],
+    ['cleanup.policy', '', { cleanup: 'none' }],
+    ['delete.retention.ms', '900', { tombstoneMs: 1_000 }],
+    ['min.compaction.lag.ms', '5000', { compactAfterMs: 5_000 }],
+    ['max.compaction.lag.ms', '5000', { compactWithinMs: 5_000 }],
+    ['max.compaction.lag.ms', '9223372036854775807', { compactWithinMs: null }],
+    ['min.insync.replicas', '1', {}],
+    ['min.insync.replicas', '5', { minInSync: 3 }],
+    ['max.message.bytes', '100', {}],
+    ['max.message.bytes', String(2 * MIB + 12), { recordBytesMax: 2 * MIB }],
+    ['segment.bytes', '1048576', {}],
+    ['message.format.version', '2.8-IV1', {}],
+  ]
+  for (const [name, value, effect] of cases) {
+    assert.equal(await edit('mapped', name, value), 0)
+    assert.deepEqual(configOf('mapped'), { ...defaults, ...effect, kafkaSettings: `${name}=${value}` })
+    assert.deepEqual(await described('mapped'), { [name]: value })
+    assert.equal(await edit('mapped', name, null, DELETE), 0)
+    assert.deepEqual(configOf('mapped'), defaults)
+  }
+})
+
+test('max.compaction.lag.ms counts from the append, whichever lag is set first', async () => {
+  await cluster.topic('lags')
+  await edit('lags', 'max.compaction.lag.ms', '60000')
+  await edit('lags', 'min.compaction.lag.ms', '20000')
+  assert.deepEqual([configOf('lags').compactAfterMs, configOf('lags').compactWithinMs], [20_000, 40_000])
+  assert.equal(await edit('lags', 'min.compaction.lag.ms', '60001'), KAFKA_ERROR.INVALID_CONFIG)
+})
+
+test('Kafka clients see what HTTP clients have set, and leave alone what they cannot express', async () => {
+  await cluster.topic('shared', 1, { recordBytesMax: 500, retentionBytes: 2 * MIB })
+  const all = await described('shared', 'all')
+  assert.deepEqual(
+    [all['retention.ms'], all['min.insync.replicas'], all['max.message.bytes']],
+    ['-1', '2', '1048588'],
+  )
+  await edit('shared', 'retention.ms', '5000')
+  await overHttp('shared', { retentionMs: 7_000 })
+  assert.deepEqual(await described('shared'), { 'retention.ms': '7000', 'retention.bytes': String(2 * MIB) })
+  await edit('shared', 'retention.ms', '5000')
+  assert.deepEqual([configOf('shared').retentionMs, configOf('shared').recordBytesMax], [5_000, 500])
+
+  await overHttp('shared', {
+    kafkaSettings: 'x max.message.bytes=NaN constructor=1 message.timestamp.type=LogAppendTime',
+  })
+  assert.deepEqual(produceRulesOf(configOf('shared')), { batchBytesMax: 1_048_588, usesAppendTime: true })
+})
+
+test('lists grow and shrink, and an invalid edit changes nothing', async () => {
+  await cluster.topic('lists')
+  await edit('lists', 'cleanup.policy', ' compact', APPEND)
+  assert.equal(configOf('lists').cleanup, 'compact-delete')
+  await edit('lists', 'cleanup.policy', 'delete', SUBTRACT)
+  const before = configOf('lists')
+  assert.equal(before.cleanup, 'compact')
+  const throttled = Array.from({ length: 500 }, (_, index) => `${index}:1`).join()
+  assert.equal(await edit('lists', 'leader.replication.throttled.replicas', throttled), 0)
+  for (const [name, value, operation] of [
+    ['follower.replication.throttled.replicas', throttled, SET],
+    ['retention.ms', '1', APPEND],
+    ['retention.ms', '1 day', SET],
+    ['retention.ms', '9223372036854775808', SET],
+    ['cleanup.policy', 'none', SET],
+    ['__proto__', '1', SET],
+    ['no.such', null, DELETE],
+  ] as const)
+    assert.equal(await edit('lists', name, value, operation), KAFKA_ERROR.INVALID_CONFIG, name)
+  await edit('lists', 'leader.replication.throttled.replicas', null, DELETE)
+  assert.deepEqual(configOf('lists'), before)
+  assert.equal(await edit('missing', 'flush.ms', '1'), KAFKA_ERROR.UNKNOWN_TOPIC_OR_PARTITION)
+})
+
+test('concurrent edits at different brokers all hold', async () => {
+  await cluster.topic('busy')
+  const names = ['flush.ms', 'segment.ms', 'flush.messages', 'segment.jitter.ms', 'file.delete.delay.ms']
+  const codes = names.map(async (name, index) =>
+    edit('busy', name, '7', SET, await cluster.connect(index % 3)),
+  )
+  assert.deepEqual(await Promise.all(codes), [0, 0, 0, 0, 0])
+  assert.deepEqual(Object.keys(await described('busy')).sort(), names.toSorted())
+})
+
+test('kafkajs replaces all settings at once, unless it only validates', async (t) => {
+  const admin = cluster.kafka().admin()
+  t.after(() => admin.disconnect())
+  await cluster.topic('replaced', 1, { retentionMs: 5_000 })
+  const resources = [
+    { type: TOPIC, name: 'replaced', configEntries: [{ name: 'preallocate', value: 'TRUE' }] },
+  ]
+  await admin.alterConfigs({ resources, validateOnly: true })
+  assert.deepEqual(await described('replaced'), { 'retention.ms': '5000' })
+  await admin.alterConfigs({ resources, validateOnly: false })
+  const asked = [{ type: TOPIC, name: 'replaced', configNames: ['preallocate', 'retention.ms'] }]
+  const { configEntries } = (await admin.describeConfigs({ resources: asked, includeSynonyms: true }))
+    .resources[0]!
+  assert.deepEqual(
+    configEntries.map((each) => [each.configName, each.configValue, each.isDefault]),
+    [
+      ['retention.ms', '-1', true],
+      ['preallocate', 'true', false],
+    ],
+  )
+})
+
+test('a broker shows its settings, and changes none', async () => {
+  const resource = { resourceType: BROKER, resourceName: '1' }
+  const { results } = await client.call('DescribeConfigs', {
+    resources: [{ ...resource, configurationKeys: ['num.partitions'] }],
+  })
+  assert.deepEqual(
+    results[0]!.configs.map(({ value, readOnly }) => [value, readOnly]),
+    [['4', true]],
+  )
+  const configs = [{ name: 'num.partitions', value: '2' }]
+  const { responses } = await client.call('AlterConfigs', { resources: [{ ...resource, configs }] })
+  assert.equal(responses[0]!.errorCode, KAFKA_ERROR.INVALID_REQUEST)
+
+  await cluster.topic('listed')
+  const { configResources } = await client.call('ListConfigResources', { resourceTypes: [TOPIC, BROKER, 16] })
+  const names = configResources.map(({ resourceType, resourceName }) => `${resourceType}/${resourceName}`)
+  assert.ok(['2/listed', '4/1', '4/3'].every((name) => names.includes(name)))
+})
