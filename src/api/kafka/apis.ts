@@ -2,6 +2,7 @@ import { ADMIN_APIS } from './admin/index.ts'
 import { apiVersions } from './cluster/api-versions.ts'
 import { METADATA_APIS } from './cluster/metadata.ts'
 import type { KafkaApi } from './handler.ts'
+import { TRANSACTION_APIS } from './transactions/transaction-apis.ts'
 
 /** Every API that a broker serves. */
 // oxfmt-ignore
@@ -9,4 +10,5 @@ export const KAFKA_APIS: readonly KafkaApi[] = [
   apiVersions(() => KAFKA_APIS),
   ...METADATA_APIS,
   ...ADMIN_APIS,
+  ...TRANSACTION_APIS,
 ]

@@ -22,6 +22,7 @@ export const REQUIREMENTS = {
     ['read', 'join'],
     ['read', 'manage'],
   ],
+  'see-transaction': [['join'], ['observe']],
   observe: [['observe']],
   operate: [['operate']],
   admin: [['admin']],

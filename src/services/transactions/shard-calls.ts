@@ -1,4 +1,3 @@
-import { crc32 } from 'node:zlib'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
 import type { Node } from '../../replication/node.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
@@ -8,7 +7,7 @@ import { isSingle, type IdState } from './machine/id-table.ts'
 import type { TransactionSummary } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 
-const LISTED_PER_CALL = 4_000
+const LISTED_PER_CALL = 2_000
 
 /** A list comes in parts, so that no reply is large. The first reply says how many there are. */
 interface ListPart {
@@ -54,7 +53,8 @@ export function defineShardCalls({ router, registry }: Node) {
       const parts = request.parts ?? Math.ceil(machine.idCount / LISTED_PER_CALL)
       const summaries: TransactionSummary[] = []
       for (const state of machine.states())
-        if (!isSingle(state) && crc32(state.id) % parts === request.part) summaries.push(summaryOf(state))
+        if (!isSingle(state) && (state.producerId >>> 8) % parts === request.part)
+          summaries.push(summaryOf(state))
       return { parts, summaries }
     }),
   }

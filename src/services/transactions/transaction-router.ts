@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../base/errors.ts'
-import type { BrokerId, GroupId } from '../../base/ids.ts'
+import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { WorkQueue } from '../../base/pools/work-queue.ts'
 import { isInternalTopic, type PartitionPlacement } from '../../base/topic.ts'
@@ -16,6 +16,7 @@ import type {
   EndRequest,
   InitRequest,
   ProducerEpoch,
+  ShardPlace,
   SingleTransaction,
   TransactionalProducer,
   Transactions,
@@ -61,9 +62,9 @@ export class TransactionRouter implements Transactions {
     return 1 + Number(sha256(this.#node.newId()).readBigUInt64BE() >> 12n)
   }
 
-  async coordinatorOf(id: string): Promise<BrokerId | undefined> {
+  async coordinatorOf(id: string): Promise<ShardPlace> {
     const shards = await this.#shards.create()
-    return this.#node.router.leaderOf(shards[shardOfId(ID_PREFIX.kafka + id)]!.group)
+    return this.#placeOf(shards[shardOfId(ID_PREFIX.kafka + id)]!)
   }
 
   async init({ id, timeoutMs, previous, holder }: InitRequest): Promise<ProducerEpoch> {
@@ -132,23 +133,19 @@ export class TransactionRouter implements Transactions {
     return { ...status, partitions }
   }
 
-  async list(scope: 'all' | 'led', holder: Holder): Promise<readonly TransactionSummary[]> {
-    const { router, self } = this.#node
-    // A shard without a leader is in every scope, so that the call fails instead of leaving its ids out.
-    const shards = (await this.#shards.find()).filter(
-      ({ group }) =>
-        scope === 'all' || !router.reachesLeader(group) || router.leaderOf(group) === self.broker,
-    )
-    const lists: TransactionSummary[][] = []
+  async *list(
+    isWanted: (shard: ShardPlace) => boolean,
+    holder: Holder,
+  ): AsyncGenerator<TransactionSummary[]> {
+    const shards = (await this.#shards.find()).filter((shard) => isWanted(this.#placeOf(shard)))
     for (const shard of shards) {
       let parts: number | undefined
       for (let part = 0; part < (parts ?? 1); part++) {
         const reply = await this.#call(shard, this.#calls.list, { part, parts }, holder)
-        lists.push(reply.summaries)
+        yield reply.summaries
         parts = reply.parts
       }
     }
-    return lists.flat()
   }
 
   /** For each transaction, whether its coordinator has forgotten it. One that cannot be asked has not. */
@@ -163,6 +160,10 @@ export class TransactionRouter implements Transactions {
     const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
     await Promise.all(shards.map((shard) => ask(shard).catch(ignoreExpected)))
     return transactions.map((transaction) => strays.has(transaction))
+  }
+
+  #placeOf({ group, replicas }: PartitionPlacement): ShardPlace {
+    return { leader: this.#node.router.leaderOf(group), replicas }
   }
 
   /** A producer id is a multiple of the number of shards, plus its shard. That is how an inquiry finds the coordinator. */

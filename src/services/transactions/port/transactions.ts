@@ -3,7 +3,8 @@ import type { Holder } from '../../../base/pools/holder.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
 export const TRANSACTION_LIMITS = {
-  idBytes: 255,
+  /** Flink's ids can contain the names of all chained operators. */
+  idBytes: 2_048,
   timeoutMs: 15 * 60_000,
   participants: 5_000,
   /** A transactional id that is not used for this long is forgotten. */
@@ -26,8 +27,8 @@ export const TRANSACTION_LIMITS = {
 export interface Transactions {
   /** For a producer without transactions. It needs no state. */
   newProducerId(): number
-  /** The leader of the id's shard as far as this broker knows. It is only a hint. */
-  coordinatorOf(id: string): Promise<BrokerId | undefined>
+  /** Creates the shards on first use. */
+  coordinatorOf(id: string): Promise<ShardPlace>
   /**
    * Fences all earlier producers of the id, and resolves when their last transaction has ended.
    * Errors: 'too-many-transactions'.
@@ -47,13 +48,19 @@ export interface Transactions {
    */
   end(producer: TransactionalProducer, request: EndRequest): Promise<ProducerEpoch>
   describe(id: string, holder: Holder): Promise<TransactionStatus | undefined>
-  /** The ids of all shards, or of those that this broker leads. */
-  list(scope: 'all' | 'led', holder: Holder): Promise<readonly TransactionSummary[]>
+  /** The ids of some shards, in parts of about 2,000. */
+  list(isWanted: (shard: ShardPlace) => boolean, holder: Holder): AsyncIterable<readonly TransactionSummary[]>
   /**
    * Begins a transaction of one call, with all its participants, in one entry. It aborts an unfinished attempt with the same
    * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
    */
   begin(request: BeginRequest): Promise<SingleTransaction | { readonly receipts: string }>
+}
+
+/** As far as this broker knows. It is only a hint. */
+export interface ShardPlace {
+  readonly leader: BrokerId | undefined
+  readonly replicas: readonly BrokerId[]
 }
 
 export interface ProducerEpoch {

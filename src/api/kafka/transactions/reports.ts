@@ -1,0 +1,122 @@
+import { compileNameRegex, RegexMistake } from '../../../base/filter/name-regex.ts'
+import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
+import type {
+  TransactionStatus,
+  TransactionSummary,
+} from '../../../services/transactions/port/transactions.ts'
+import { checkConnected } from '../../service/read/page.ts'
+import { describeTransaction, maySeeTransaction } from '../../service/transactional-ids.ts'
+import { KafkaNodes } from '../brokers.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { KAFKA_ERROR, KafkaError } from '../wire/errors.ts'
+import type { Request } from '../wire/messages.ts'
+
+const STATE_NAMES: Record<TransactionSummary['state'], string> = {
+  empty: 'Empty',
+  open: 'Ongoing',
+  committing: 'PrepareCommit',
+  aborting: 'PrepareAbort',
+  committed: 'CompleteCommit',
+  aborted: 'CompleteAbort',
+}
+/** Kafka has two more states, which a filter may name. */
+const KNOWN_STATES = new Set([...Object.values(STATE_NAMES), 'Dead', 'PrepareEpochFence'])
+/** Of one response. */
+const LISTED_MAX = 20_000
+/** For each part of the list, which has about 2,000 ids. */
+const PATTERN_STEPS_MAX = 2 ** 22
+
+export const describeTransactions = kafkaApi('DescribeTransactions', {
+  scope: 'transaction',
+  async handle({ transactionalIds }, call) {
+    const { caller } = call
+    const transactionStates = []
+    caller.meter.payPartitions(transactionalIds.length)
+    for (const transactionalId of new Set(transactionalIds)) {
+      await caller.service.requestTurns.enter(1, caller.account.turn)
+      checkConnected(caller.account)
+      const fields = await describeTransaction(caller, transactionalId).then(statusFields, call.failure)
+      transactionStates.push({ transactionalId, ...fields })
+    }
+    return { transactionStates }
+  },
+  reject: ({ transactionalIds }, failure) => ({
+    transactionStates: transactionalIds.map((transactionalId) => ({ transactionalId, ...failure })),
+  }),
+})
+
+function statusFields(status: TransactionStatus | undefined) {
+  if (status === undefined) return { errorCode: KAFKA_ERROR.TRANSACTIONAL_ID_NOT_FOUND }
+  const topics = new Map<string, number[]>()
+  for (const { topic, partition } of status.partitions) {
+    if (!topics.has(topic)) topics.set(topic, [])
+    topics.get(topic)!.push(partition)
+  }
+  return {
+    transactionState: STATE_NAMES[status.state],
+    transactionTimeoutMs: status.timeoutMs,
+    transactionStartTimeMs: status.startedAtMs ?? -1,
+    producerId: status.producerId,
+    producerEpoch: status.epoch,
+    topics: Array.from(topics, ([topic, partitions]) => ({ topic, partitions })),
+  }
+}
+
+/** Clients ask every broker, so each lists only its own shards. */
+export const listTransactions = kafkaApi('ListTransactions', {
+  scope: 'transaction',
+  async handle(request, call) {
+    const { caller } = call
+    const nodes = new KafkaNodes(call)
+    const select = selectorOf(request, call)
+    const transactionStates = []
+    const parts = caller.ports.transactions.list(
+      ({ leader, replicas }) => nodes.for(leader, replicas) === nodes.self,
+      caller.meter.holder,
+    )
+    for await (const part of parts) {
+      caller.meter.payScan(part.length)
+      await caller.service.requestTurns.enter(part.length / 64, caller.account.turn)
+      checkConnected(caller.account)
+      for (const { id, producerId, state } of select(part))
+        transactionStates.push({ transactionalId: id, producerId, transactionState: STATE_NAMES[state] })
+      if (transactionStates.length > LISTED_MAX)
+        throw new KafkaError(
+          'POLICY_VIOLATION',
+          `More than ${LISTED_MAX} transactional ids match. Add a filter.`,
+        )
+    }
+    const unknownStateFilters = request.stateFilters.filter((name) => !KNOWN_STATES.has(name))
+    return { unknownStateFilters, transactionStates }
+  },
+  reject: (_request, failure) => failure,
+})
+
+function selectorOf(request: Request<'ListTransactions'>, { caller }: KafkaCall) {
+  const { durationFilter, transactionalIdPattern: pattern } = request
+  const [states, producerIds] = [new Set(request.stateFilters), new Set(request.producerIdFilters)]
+  const startedBeforeMs = Date.now() - durationFilter
+  const matches = pattern ? withRegexErrors(() => compileNameRegex(pattern)) : () => true
+  return (part: readonly TransactionSummary[]) => {
+    const steps = new FilterSteps(PATTERN_STEPS_MAX)
+    const isSelected = ({ id, state, producerId, startedAtMs = Infinity }: TransactionSummary) =>
+      (states.size === 0 || states.has(STATE_NAMES[state])) &&
+      (producerIds.size === 0 || producerIds.has(producerId)) &&
+      (durationFilter < 0 || startedAtMs < startedBeforeMs) &&
+      maySeeTransaction(caller, id) &&
+      matches(id, steps)
+    return withRegexErrors(() => part.filter(isSelected))
+  }
+}
+
+function withRegexErrors<Result>(run: () => Result): Result {
+  try {
+    return run()
+  } catch (error) {
+    if (!(error instanceof RegexMistake || error instanceof TooManySteps)) throw error
+    throw new KafkaError(
+      'INVALID_REGULAR_EXPRESSION',
+      'The pattern is not valid, or takes too long to match.',
+    )
+  }
+}
