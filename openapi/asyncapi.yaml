@@ -1086,6 +1086,7 @@ components:
         - too-many-members
         - too-many-partitions
         - transaction-ended
+        - transactions-disabled
         - transaction-busy
         - too-many-transactions
         - delivery-lost

@@ -47,7 +47,7 @@ components:
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `delivery-lost`
+        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`
         - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
@@ -226,6 +226,7 @@ components:
         - too-many-members
         - too-many-partitions
         - transaction-ended
+        - transactions-disabled
         - transaction-busy
         - too-many-transactions
         - delivery-lost
@@ -2709,8 +2710,8 @@ components:
         recordBytesMax:
           type: integer
           minimum: 1
-          maximum: 1048576
-          description: "The largest record: key, value and headers together."
+          maximum: 8388608
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
           format: int64
         maxLagMs:
           type: integer
@@ -2759,6 +2760,9 @@ components:
             - "null"
           pattern: ^[ -~]{1,4096}$
           description: "What Kafka clients have set, as `name=value` with spaces in between. null: none."
+        transactions:
+          type: boolean
+          description: Whether transactions may write to the topic. An open one delays all readers of its partitions.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -2779,6 +2783,7 @@ components:
         - partitioner
         - keyIndex
         - kafkaSettings
+        - transactions
         - closed
     TopicStats:
       type: object
@@ -3013,8 +3018,8 @@ components:
         recordBytesMax:
           type: integer
           minimum: 1
-          maximum: 1048576
-          description: "The largest record: key, value and headers together."
+          maximum: 8388608
+          description: "The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB."
           format: int64
         maxLagMs:
           type: integer
@@ -3063,6 +3068,9 @@ components:
             - "null"
           pattern: ^[ -~]{1,4096}$
           description: "What Kafka clients have set, as `name=value` with spaces in between. null: none."
+        transactions:
+          type: boolean
+          description: Whether transactions may write to the topic. An open one delays all readers of its partitions.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -8510,7 +8518,7 @@ paths:
       tags:
         - topics
       summary: Delete the oldest records of a partition
-      description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+      description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
       x-problems:
         - topic-not-found
         - topic-deleted

@@ -114,7 +114,9 @@ export const ERRORS = {
   }),
   'record-removed': permanent({
     title: 'The record at this offset was removed',
-    cause: 'Compaction has replaced it with a later record of its key, or its key was erased.',
+    cause:
+      'Compaction has replaced it with a later record of its key, its key was erased, or its transaction was aborted. ' +
+      'The end of a Kafka transaction also takes an offset.',
     hint: 'Read a page from this offset. It begins at the next record.',
   }),
   'search-too-long': permanent({
@@ -418,6 +420,12 @@ export const ERRORS = {
       'The transaction ran into its timeout, or a retry with the same `Idempotency-Key` replaced it. None of its ' +
       'records become visible.',
     hint: 'Send the whole transaction again.',
+  }),
+  'transactions-disabled': permanent({
+    title: 'The topic takes no part in transactions',
+    cause:
+      'The topic has the setting `transactions: false`, so that no open transaction can delay its readers.',
+    hint: 'Produce without a transaction, or allow them with PATCH and {"config":{"transactions":true}}.',
   }),
   'transaction-busy': temporary({
     title: 'The previous transaction is still ending',

@@ -6,6 +6,8 @@ type TopicSetting = Exclude<Setting, { kind: 'name' }> & {
   readonly level: FeatureLevel
   /** The words that a later level added. */
   readonly wordLevels?: Readonly<Record<string, FeatureLevel>>
+  /** The upper bound before a later level raised it. */
+  readonly formerMax?: { readonly value: number; readonly raisedAtLevel: FeatureLevel }
 }
 
 const MIB = 1024 * 1024
@@ -82,8 +84,9 @@ export const TOPIC_SETTINGS = {
     level: 1,
     default: MIB,
     min: 1,
-    max: MIB,
-    doc: 'The largest record: key, value and headers together.',
+    max: 8 * MIB,
+    formerMax: { value: MIB, raisedAtLevel: 3 },
+    doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.',
   },
   // A delay shorter than one heartbeat cannot be measured.
   maxLagMs: {
@@ -153,6 +156,12 @@ export const TOPIC_SETTINGS = {
     pattern: /^[ -~]{1,4096}$/,
     nullMeans: 'none',
     doc: 'What Kafka clients have set, as `name=value` with spaces in between.',
+  },
+  transactions: {
+    kind: 'flag',
+    level: 3,
+    default: true,
+    doc: 'Whether transactions may write to the topic. An open one delays all readers of its partitions.',
   },
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>

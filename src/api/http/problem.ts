@@ -70,6 +70,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'issuer-unavailable': 503,
   draining: 503,
   'replica-damaged': 503,
+  'transactions-disabled': 409,
   'transaction-busy': 503,
   'partial-append': 503,
   'outcome-unknown': 504,

@@ -140,6 +140,7 @@ export class Caller implements Arrival {
       },
       resolve: (topic, partition, position, freshness) =>
         ports.log.resolve(topic, partition, position, freshness, meter.holder),
+      producers: (topic, partition) => ports.log.producers(topic, partition, meter.holder),
       leaderOf: (topic, partition) => ports.log.leaderOf(topic, partition),
     })
   }

@@ -75,7 +75,7 @@ export class SurvivorCalls {
       const paxos = registry.replica(group)?.paxos
       if (paxos === undefined) return []
       const { configuration, acceptedBallot: accepted, commit, lastSlot, tailChains, damagedCount } = paxos
-      const nextOffset = registry.partition(group)?.highWatermark
+      const nextOffset = registry.partition(group)?.logEnd
       const log = { accepted, commit, lastSlot, tailChains, damagedCount, nextOffset }
       return [{ ...self, group, configuration: configuration.number, voters: configuration.voters, ...log }]
     })
@@ -88,7 +88,7 @@ export class SurvivorCalls {
     const replicas = groups.map((group) => this.#replicaOf(group))
     for (const replica of replicas) replica.chooseTail()
     await this.#until(() => replicas.every(({ paxos }) => paxos.isTailChosen))
-    return groups.map((group) => this.#node.registry.partition(group)?.highWatermark ?? 0)
+    return groups.map((group) => this.#node.registry.partition(group)?.logEnd ?? 0)
   }
 
   async #takeOverHere(orders: readonly TakeOver[]): Promise<void> {

@@ -34,6 +34,7 @@ export interface HostedGroup {
   /** Only groups of records have offsets. */
   readonly logStart?: number
   readonly highWatermark?: number
+  readonly logEnd?: number
   readonly isCurrent?: boolean
   /** The settings of the group's topic changed. */
   configure?(config: TopicConfig): void

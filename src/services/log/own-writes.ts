@@ -1,6 +1,14 @@
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
-import type { AppendRequest, Freshness, Log, ReadRequest, ReadResult, LogPosition } from './port/log.ts'
+import {
+  readableEnd,
+  type AppendRequest,
+  type Freshness,
+  type Log,
+  type LogPosition,
+  type ReadRequest,
+  type ReadResult,
+} from './port/log.ts'
 import type { Topic } from '../../base/topic.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { PartitionLog } from './partition-log.ts'
@@ -12,15 +20,18 @@ type InnerLog = Pick<PartitionLog, 'append' | 'trim' | 'read' | 'resolve'>
 interface Acknowledged {
   start: number
   end: number
+  /** No open transaction held back the records below this offset. */
+  stableEnd: number
 }
 
-const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0 }
+const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0, stableEnd: 0 }
 /** Exceeds the number of partitions in a cluster, so entries are evicted only after many topics were deleted. */
 const PARTITIONS_MAX = 100_000
 
 /**
  * Adds read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
- * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader.
+ * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader. So do those behind an open
+ * transaction, because only the leader knows whether it has ended.
  */
 export class OwnWritesLog {
   readonly #log: InnerLog
@@ -32,15 +43,19 @@ export class OwnWritesLog {
 
   append(call: AppendRequest, log: Pick<Log, 'append'> = this.#log): ReturnType<InnerLog['append']> {
     return log.append(call).then((receipt) => {
-      if (receipt.baseOffset !== undefined)
-        this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
+      if (receipt.baseOffset === undefined) return receipt
+      const known = this.#known(groupOf(call.topic, call.partition))
+      const end = receipt.baseOffset + receipt.recordCount
+      known.end = Math.max(known.end, end)
+      if (receipt.isHeldBack !== true) known.stableEnd = Math.max(known.stableEnd, end)
       return receipt
     })
   }
 
-  async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
-    const logStart = await this.#log.trim(topic, partition, beforeOffset)
-    this.#raise(groupOf(topic, partition), 'start', logStart)
+  async trim(topic: Topic, partition: number, beforeOffset: number, isExact = false): Promise<number> {
+    const logStart = await this.#log.trim(topic, partition, beforeOffset, isExact)
+    const known = this.#known(groupOf(topic, partition))
+    known.start = Math.max(known.start, logStart)
     return logStart
   }
 
@@ -51,18 +66,17 @@ export class OwnWritesLog {
    */
   async read(call: ReadRequest): Promise<ReadResult> {
     if (call.isFollowing === true) return this.#log.read(call)
-    const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
+    const { start, end, stableEnd } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
     if (call.isBackward === true) {
       const older = await this.#log.read({ ...call, untilOffset: Math.max(start, call.untilOffset ?? 0) })
       return { ...older, logStart: Math.max(start, older.logStart) }
     }
     const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log.read(call))
     if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
-    return {
-      ...read,
-      logStart: Math.max(start, read.logStart),
-      highWatermark: Math.max(end, read.highWatermark),
-    }
+    const highWatermark = Math.max(stableEnd, read.highWatermark)
+    const logEnd = Math.max(end, readableEnd(read, true))
+    const seen = { ...read, logStart: Math.max(start, read.logStart), highWatermark }
+    return logEnd === highWatermark && read.logEnd === undefined ? seen : { ...seen, logEnd }
   }
 
   async resolve(
@@ -87,9 +101,10 @@ export class OwnWritesLog {
   async #readIncluding(end: number, call: ReadRequest): Promise<ReadResult> {
     const nearest = await this.#log.read({ ...call, waitMs: 0 })
     const hasAdvanced = nearest.nextOffset > call.fromOffset
+    const nearestEnd = readableEnd(nearest, call.isUncommitted)
     // A page that is full before the replica's end would be no different at the leader.
-    const isFull = hasAdvanced && nearest.nextOffset < nearest.highWatermark
-    if (nearest.highWatermark >= end || isFull) return nearest
+    const isFull = hasAdvanced && nearest.nextOffset < nearestEnd
+    if (nearestEnd >= end || isFull) return nearest
     try {
       return await this.#log.read({ ...call, freshness: including(end, call.freshness) })
     } catch (error) {
@@ -99,7 +114,7 @@ export class OwnWritesLog {
     }
   }
 
-  #raise(group: GroupId, bound: keyof Acknowledged, offset: number): void {
+  #known(group: GroupId): Acknowledged {
     let known = this.#acknowledged.get(group)
     if (known === undefined) {
       const [oldest] = this.#acknowledged.keys()
@@ -107,7 +122,7 @@ export class OwnWritesLog {
         this.#acknowledged.delete(oldest)
       this.#acknowledged.set(group, (known = { ...NOTHING }))
     }
-    known[bound] = Math.max(known[bound], offset)
+    return known
   }
 }
 

@@ -6,6 +6,8 @@ import type { BrokerId, GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import {
   isScan,
+  readableEnd,
+  type KafkaProducer,
   type AppendReceipt,
   type AppendRequest,
   type Freshness,
@@ -82,6 +84,8 @@ export class PartitionLog implements Log {
         hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
       })
     }
+    if (transaction !== undefined && !topic.config.transactions)
+      throw new SynodError('transactions-disabled', `Topic '${topic.name}' takes no part in transactions.`)
     const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset, transaction })
     const timeoutMs = this.#produceTimeoutMs
     const other = callOf?.(batch, timeoutMs)
@@ -108,12 +112,13 @@ export class PartitionLog implements Log {
 
   /** A scan does not wait here. `SelectedReads` adds that. */
   async read(request: ReadRequest): Promise<ReadResult> {
-    const { topic, partition, fromOffset, recordsMax, bytesMax, freshness } = request
+    const { topic, partition, fromOffset, recordsMax, bytesMax, freshness, isUncommitted } = request
     const placement = placementOf(topic, partition)
     const needed = neededEnd(fromOffset, freshness)
     try {
       return await this.#nearest(placement.group, needed, freshness, {
         needsEnd: false,
+        isUncommitted,
         here: (local) => this.#readHere(local, request),
         atLeader: () => this.#remoteReads.read(placement.group, request),
       })
@@ -126,10 +131,11 @@ export class PartitionLog implements Log {
         waitMs: 0,
         freshness: undefined,
         isAnyReplica: true,
+        isUncommitted,
         ...scanFieldsOf(request),
       }
       for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
-        if (read.nextOffset !== fromOffset && read.highWatermark >= needed) return read
+        if (read.nextOffset !== fromOffset && readableEnd(read, isUncommitted) >= needed) return read
       throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
     }
   }
@@ -182,10 +188,12 @@ export class PartitionLog implements Log {
     if (position.kind === 'offset') return position.offset
     const { group } = placement
     const { resolve } = this.#calls
-    const anywhere = { position, freshness, isAnyReplica: true }
+    const isUncommitted = position.kind === 'end' || (position.kind === 'timestamp' && position.isUncommitted)
+    const anywhere = { position, freshness, isAnyReplica: true, isUncommitted, holder }
     try {
       return await this.#nearest(group, neededEnd(0, freshness), freshness, {
         needsEnd: dependsOnEnd(position),
+        isUncommitted,
         here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
         atLeader: () =>
           this.atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
@@ -199,13 +207,18 @@ export class PartitionLog implements Log {
     }
   }
 
+  producers(topic: Topic, partition: number, holder?: Holder): Promise<readonly KafkaProducer[]> {
+    return this.atLeader(topic, partition, this.#calls.producers, null, READ_TIMEOUT_MS, { holder })
+  }
+
   leaderOf(topic: Topic, partition: number): BrokerId | undefined {
     return this.#router.leaderOf(placementOf(topic, partition).group)
   }
 
-  /** Removes the records below `beforeOffset`, and resolves with the new start of the log. */
-  trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
-    return this.atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
+  /** Removes the records below `beforeOffset`, and resolves with the new start of the log. See `Partition.trim`. */
+  trim(topic: Topic, partition: number, beforeOffset: number, isExact = false): Promise<number> {
+    const call = isExact ? this.#calls.trimExactly : this.#calls.trim
+    return this.atLeader(topic, partition, call, beforeOffset, this.#produceTimeoutMs)
   }
 
   /**
@@ -225,26 +238,31 @@ export class PartitionLog implements Log {
     group: GroupId,
     needed: number,
     freshness: Freshness | undefined,
-    ask: { needsEnd: boolean; here(local: Partition): Promise<Reply>; atLeader(): Promise<Reply> },
+    ask: {
+      needsEnd: boolean
+      isUncommitted: boolean | undefined
+      here(local: Partition): Promise<Reply>
+      atLeader(): Promise<Reply>
+    },
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
-    const local = this.#localWith(group, needed)
+    const local = this.#localWith(group, needed, ask.isUncommitted)
     if (local !== undefined && standsInForLeader(local, this.#router)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
-      const lagging = this.#localWith(group, needed)
+      const lagging = this.#localWith(group, needed, ask.isUncommitted)
       if (lagging !== undefined && (lagging.isCurrent || !ask.needsEnd)) return ask.here(lagging)
       throw freshness?.afterOffset === undefined ? error : replicaBehind(freshness.afterOffset, error)
     })
   }
 
-  #localWith(group: GroupId, needed: number): Partition | undefined {
+  #localWith(group: GroupId, needed: number, isUncommitted: boolean | undefined): Partition | undefined {
     const local = this.#registry.get(group, Partition)
-    return local !== undefined && needed <= local.highWatermark ? local : undefined
+    return local !== undefined && needed <= readableEnd(local, isUncommitted) ? local : undefined
   }
 
   #readAtLeader(request: ReadRequest): Promise<ReadResult> {
-    const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness } = request
+    const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, isUncommitted } = request
     const call = {
       fromOffset,
       recordsMax,
@@ -252,6 +270,7 @@ export class PartitionLog implements Log {
       waitMs,
       freshness,
       isAnyReplica: false,
+      isUncommitted,
       ...scanFieldsOf(request),
     }
     return this.atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)

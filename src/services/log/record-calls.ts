@@ -1,9 +1,11 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
+import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import {
   isScan,
-  NO_RECORD,
+  readableEnd,
+  type KafkaProducer,
   type AppendReceipt,
   type Freshness,
   type ReadBounds,
@@ -40,6 +42,7 @@ interface Consistency {
   readonly freshness: Freshness | undefined
   /** A follower may serve the call too. */
   readonly isAnyReplica: boolean
+  readonly isUncommitted?: boolean | undefined
 }
 
 const APPEND_OPTIONS = z.tuple([z.enum(['majority', 'all']), z.number()])
@@ -52,7 +55,7 @@ const APPEND: Codec<Append> = {
   },
 }
 
-/** Brokers of commit e0c1003c omit the last three. They have no gaps, and cannot scan. */
+/** Brokers of commit e0c1003c omit the last four. They have no gaps and no transactions, and cannot scan. */
 type ReadHead = [
   logStart: number,
   highWatermark: number,
@@ -60,26 +63,35 @@ type ReadHead = [
   isPartial?: boolean,
   nextOffset?: number,
   scanned?: Scanned | null,
+  logEnd?: number | null,
 ]
 
 const READ_RESULT: Codec<ReadResult> = {
-  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false, scanned }) {
+  encode({ batches, nextOffset, logStart, highWatermark, isPartial = false, scanned, logEnd }) {
     const bodies = batches.map(batchBody)
     const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
       baseOffset,
       bodies[index]!.length,
       { slot, ballot },
     ])
-    return [[logStart, highWatermark, sizes, isPartial, nextOffset, scanned], ...bodies]
+    return [[logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes, isPartial = false, next, scanned] = head as ReadHead
+    const [logStart, highWatermark, sizes, isPartial = false, next, scanned, logEnd] = head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, place]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
     const nextOffset = next ?? batches.at(-1)?.endOffset ?? highWatermark
-    return { batches, nextOffset, logStart, highWatermark, isPartial, ...(scanned && { scanned }) }
+    return {
+      batches,
+      nextOffset,
+      logStart,
+      highWatermark,
+      isPartial,
+      ...(scanned && { scanned }),
+      ...(typeof logEnd === 'number' && { logEnd }),
+    }
   },
 }
 
@@ -90,6 +102,22 @@ export function defineRecordCalls(
   disk: { readonly refusesWrites: boolean },
   scanner: Scanner,
 ) {
+  const defineTrim = (name: string, isExact: boolean) =>
+    calls.define({
+      name,
+      request: jsonCodec(z.int().nonnegative()),
+      reply: jsonCodec<number>(),
+      effect: () => 'idempotent',
+      async run(beforeOffset, { group, timeoutMs }) {
+        const partition = registry.leading(group, Partition)
+        // A new leader may not have applied its whole log yet.
+        if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
+        return mapDamage(
+          partition.trim(beforeOffset, timeoutMs, isExact),
+          `The batch at offset ${beforeOffset} cannot be read`,
+        )
+      },
+    })
   return {
     append: calls.define({
       name: 'append',
@@ -120,11 +148,26 @@ export function defineRecordCalls(
     }),
     resolve: calls.define({
       name: 'resolve',
-      request: jsonCodec<{ readonly position: LogPosition } & Consistency>(),
+      request: jsonCodec<
+        { readonly position: LogPosition; readonly holder?: Holder | undefined } & Consistency
+      >(),
       reply: jsonCodec<number>(),
       effect: () => 'read-only',
       run: async (request, { group }) =>
-        offsetOf(await freshEnough(registry, group, 0, request), request.position),
+        mapDamage(
+          offsetOf(await freshEnough(registry, group, 0, request), request, scanner),
+          'The offset cannot be found',
+        ),
+    }),
+    producers: calls.define({
+      name: 'producers',
+      request: jsonCodec(z.null()),
+      reply: jsonCodec<readonly KafkaProducer[]>(),
+      effect: () => 'read-only',
+      run: async (_, { group }) =>
+        (
+          await freshEnough(registry, group, 0, { freshness: undefined, isAnyReplica: false })
+        ).kafkaProducers(),
     }),
     erase: calls.define({
       name: 'erase',
@@ -133,21 +176,8 @@ export function defineRecordCalls(
       effect: () => 'idempotent',
       run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),
-    trim: calls.define({
-      name: 'trim',
-      request: jsonCodec(z.int().nonnegative()),
-      reply: jsonCodec<number>(),
-      effect: () => 'idempotent',
-      async run(beforeOffset, { group, timeoutMs }) {
-        const partition = registry.leading(group, Partition)
-        // A new leader may not have applied its whole log yet.
-        if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
-        return mapDamage(
-          partition.trim(beforeOffset, timeoutMs),
-          `The batch at offset ${beforeOffset} cannot be read`,
-        )
-      },
-    }),
+    trim: defineTrim('trim', false),
+    trimExactly: defineTrim('trim-exactly', true),
   }
 }
 
@@ -158,21 +188,21 @@ export function neededEnd(fromOffset: number, freshness: Freshness | undefined):
 
 /**
  * Resolves when the local replica may serve the read (docs/protocol-leaders.md#reads). A deposed leader knows only an old end of the log,
- * so a quorum must confirm the leader before it reports 'offset-out-of-range'.
+ * so a quorum must confirm the leader before it reports 'offset-out-of-range', or that a transaction is still open.
  */
 export async function freshEnough(
   registry: Registry,
   group: GroupId,
   fromOffset: number,
-  { freshness, isAnyReplica }: Consistency,
+  { freshness, isAnyReplica, isUncommitted }: Consistency,
 ): Promise<Partition> {
   const partition =
     (isAnyReplica ? registry.get(group, Partition) : undefined) ?? registry.leading(group, Partition)
   const needed = neededEnd(fromOffset, freshness)
   // A leader that has just started may not have applied its whole log yet.
-  const isUnsure = needed > partition.highWatermark || (!isAnyReplica && !partition.isCurrent)
+  const isUnsure = needed > readableEnd(partition, isUncommitted) || (!isAnyReplica && !partition.isCurrent)
   if (freshness?.consistency === 'linearizable' || isUnsure) await partition.replica.readBarrier()
-  if (needed > partition.highWatermark) throw outOfRange(needed, partition.highWatermark)
+  if (needed > partition.logEnd) throw outOfRange(needed, partition.highWatermark)
   return partition
 }
 
@@ -181,7 +211,11 @@ export function dependsOnEnd({ kind }: LogPosition): boolean {
   return kind !== 'earliest' && kind !== 'offset'
 }
 
-async function offsetOf(partition: Partition, position: LogPosition): Promise<number> {
+async function offsetOf(
+  partition: Partition,
+  { position, holder }: { readonly position: LogPosition; readonly holder?: Holder | undefined },
+  scanner: Scanner,
+): Promise<number> {
   if (dependsOnEnd(position) && !partition.isCurrent) throw notLeader(partition.replica.paxos.leader)
   switch (position.kind) {
     case 'earliest':
@@ -189,15 +223,15 @@ async function offsetOf(partition: Partition, position: LogPosition): Promise<nu
     case 'latest':
       return partition.highWatermark
     case 'end':
-      return partition.highWatermark
+      return partition.logEnd
     case 'timestamp':
-      return NO_RECORD
+      return scanner.findTimestamp(partition, position, holder)
     case 'offset':
       return position.offset
     case 'last':
-      return Math.max(partition.logStart, partition.highWatermark - position.count)
+      return scanner.findLast(partition, position.count, holder)
     case 'time':
-      return mapDamage(partition.offsetAt(position.timeMs), 'The offset cannot be found')
+      return Math.min(await partition.offsetAt(position.timeMs), partition.highWatermark)
   }
 }
 

@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
+import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { INDEXED_OFFSETS } from './keys/indexed-offsets.ts'
 import { Indexer } from './keys/indexer.ts'
@@ -16,6 +17,8 @@ import type { ScanTools } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
 import { SelectedReads } from './scan/selected-reads.ts'
 
+const EXACT_TRIM_LEVEL = 3
+
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
@@ -27,7 +30,10 @@ interface Given {
 }
 
 /** Appends and reads the records of all partitions. */
-export function logService(node: Node, { config, paceReads, fullDisk, requireWritable }: Given) {
+export function logService(
+  node: Node<Placements & { readonly level: number }>,
+  { config, paceReads, fullDisk, requireWritable }: Given,
+) {
   const { hosting, store, clock, time, traffic } = node
   const bytesMax = config.memory.batchCacheBytes
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
@@ -68,11 +74,12 @@ export function logService(node: Node, { config, paceReads, fullDisk, requireWri
           await (request.selection === undefined ? ownWrites : selected).read(request),
         ),
       resolve: ownWrites.resolve.bind(ownWrites),
+      producers: log.producers.bind(log),
       leaderOf: log.leaderOf.bind(log),
     }
     const trim = async (topic: Topic, partition: number, beforeOffset: number) => {
       rejectInternalTopic(topic.name)
-      return ownWrites.trim(topic, partition, beforeOffset)
+      return ownWrites.trim(topic, partition, beforeOffset, node.metadata.level >= EXACT_TRIM_LEVEL)
     }
     return {
       ports: { log: port, latest: latestValues(keys, ownWrites, traffic) },

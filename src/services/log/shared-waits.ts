@@ -63,7 +63,7 @@ export class SharedWaits {
 
   /** Undefined if the reader's time is up or it has left, or if the read must be started again. */
   async #join(group: GroupId, request: ReadRequest, waitMs: number): Promise<ReadResult | undefined> {
-    const key = `${group} ${request.fromOffset}`
+    const key = `${group} ${request.fromOffset} ${request.isUncommitted === true}`
     const shared = this.#reads.get(key) ?? this.#start(key, request)
     shared.readerCount++
     try {

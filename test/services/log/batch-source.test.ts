@@ -46,7 +46,7 @@ function open(bytesMax: number, pace?: LoadPace) {
     },
   })
   const partition = (id: number) => {
-    const owner = { group: groupId(id), appendedFrom: 0, checkReadable() {} }
+    const owner = { group: groupId(id), appendedFrom: 0, checkReadable() {}, isShown: () => true }
     const batches = source.open(owner)
     const read = async (offset: number, limits = PIECE) =>
       (await batches.from(offset, limits)).map(({ baseOffset }) => baseOffset)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/broker/config/memory.ts'
-import { READERS_MAX } from '../../../src/services/log/replica/partition.ts'
+import { READERS_MAX } from '../../../src/services/log/replica/waiting-readers.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 

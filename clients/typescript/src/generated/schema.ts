@@ -379,7 +379,7 @@ export interface paths {
         put?: never;
         /**
          * Delete the oldest records of a partition
-         * @description Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+         * @description Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
          */
         post: operations["trimPartition"];
         delete?: never;
@@ -1453,7 +1453,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -2988,7 +2988,7 @@ export interface components {
             onFull: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
              */
             recordBytesMax: number;
             /**
@@ -3025,6 +3025,8 @@ export interface components {
             keyIndex: boolean;
             /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
             kafkaSettings: string | null;
+            /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
+            transactions: boolean;
             /** @description A closed topic takes no more records. */
             closed: boolean;
         };
@@ -3187,7 +3189,7 @@ export interface components {
             onFull?: "trim" | "reject";
             /**
              * Format: int64
-             * @description The largest record: key, value and headers together.
+             * @description The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
              */
             recordBytesMax?: number;
             /**
@@ -3224,6 +3226,8 @@ export interface components {
             keyIndex?: boolean;
             /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
             kafkaSettings?: string | null;
+            /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
+            transactions?: boolean;
             /** @description A closed topic takes no more records. */
             closed?: boolean;
         };
@@ -5333,7 +5337,7 @@ export interface components {
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `delivery-lost`
+         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`
          *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`

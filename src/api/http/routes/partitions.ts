@@ -257,7 +257,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Delete the oldest records of a partition',
       description:
         'Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. ' +
-        'The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the ' +
+        'Disk space is reclaimed in the background, up to the ' +
         'last checkpoint below the offset; each trim adds a checkpoint at the end of the log.',
       request: {
         params: partitionParams,

@@ -119,6 +119,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'member-fenced': 'UNKNOWN_MEMBER_ID',
   'too-many-members': 'GROUP_MAX_SIZE_REACHED',
   'transaction-ended': 'INVALID_TXN_STATE',
+  'transactions-disabled': 'POLICY_VIOLATION',
   'transaction-busy': 'CONCURRENT_TRANSACTIONS',
   'too-many-transactions': 'unavailable',
   'invalid-delivery': 'INVALID_RECORD_STATE',

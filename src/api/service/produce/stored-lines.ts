@@ -1,6 +1,6 @@
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Freshness, Log, ReadResult } from '../../../services/log/port/log.ts'
+import { readableEnd, type Freshness, type Log, type ReadResult } from '../../../services/log/port/log.ts'
 import type {
   CommittedBatch,
   RecordDraft,
@@ -75,7 +75,8 @@ export class StoredLines {
     const ask = (kind: 'earliest' | 'latest') =>
       this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
     const logStart = await ask('earliest')
-    const logEnd = await ask('latest')
+    // An open transaction may hold back the producer's records. Brokers of level 2 cannot resolve the real end.
+    const logEnd = readableEnd(await this.#read(await ask('latest')), true)
     let endOffset = logEnd
     let found: OwnBatch | undefined
     while (endOffset > logStart && (found === undefined || found.firstSeq > seq)) {
@@ -131,6 +132,7 @@ export class StoredLines {
           waitMs: 0,
           signal: undefined,
           freshness: FRESHNESS,
+          isUncommitted: true,
         }),
       )
     try {

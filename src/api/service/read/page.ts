@@ -125,7 +125,7 @@ export async function readRecord(
   if (result.nextOffset > offset)
     throw new SynodError(
       'record-removed',
-      `The record ${partition}@${offset} ${foreign}was compacted away or erased.`,
+      `The record ${partition}@${offset} ${foreign}was compacted away or erased, or a transaction left a gap there.`,
       {
         hint: `Read the records after it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}`,
       },

@@ -18,6 +18,8 @@ export interface ReplicaRange {
   readonly isPartial?: boolean | undefined
   /** See `Partition.compactionSlot`. A broker of feature level 2 sends none. */
   readonly compactionSlot?: number | undefined
+  /** See `Partition.transactionGapsBelow`. */
+  readonly gapsBelow?: number | undefined
 }
 
 interface RangeRequest {
@@ -114,8 +116,15 @@ export class RangeSources {
     return known.map(([log]) => {
       const local = this.local(log)
       if (local === undefined) return null
-      const { logStart: start, highWatermark: end, isCurrent, replica, compactionSlot } = local
-      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent, compactionSlot }
+      const {
+        logStart: start,
+        highWatermark: end,
+        isCurrent,
+        replica,
+        compactionSlot,
+        transactionGapsBelow: gapsBelow,
+      } = local
+      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent, compactionSlot, gapsBelow }
     })
   }
 

@@ -32,6 +32,8 @@ export class TopicRanges {
   /** By partition. Undefined if no replica has replied. */
   readonly #reported: (ReplicaRange | undefined)[] = []
   readonly #compactions = new Map<number, Compaction>()
+  /** By partition. A transaction leaves its gaps before the end passes them, so no record that a group has seen vanishes. */
+  readonly #transactionGaps: number[] = []
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
   readonly #pauses = new Waiters<void>()
@@ -60,6 +62,11 @@ export class TopicRanges {
   /** Undefined if the log had no gaps when its range was last looked up. */
   compactionOf(partition: number): Compaction | undefined {
     return this.#compactions.get(partition)
+  }
+
+  /** From this offset on, the known part of the log has no gaps. */
+  gapsBelow(partition: number): number {
+    return Math.max(this.#compactions.get(partition)?.gapsBelow ?? 0, this.#transactionGaps[partition] ?? 0)
   }
 
   /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
@@ -104,6 +111,11 @@ export class TopicRanges {
       this.#compactions.set(partition, { slots, gapsBelow: end })
       this.hasGaps = true
     }
+    const gapsBelow = Math.max(local?.transactionGapsBelow ?? 0, reported?.gapsBelow ?? 0)
+    if (gapsBelow > (this.#transactionGaps[partition] ?? 0)) {
+      this.#transactionGaps[partition] = gapsBelow
+      this.hasGaps = true
+    }
     return { partition, start, end }
   }
 
@@ -142,13 +154,14 @@ export class TopicRanges {
     if (watch?.signal.aborted) return false
     for (const [index, { partition }] of placements.entries()) {
       const reply = replies[index] ?? undefined
-      const { start = 0, end = 0 } = this.#reported[partition] ?? {}
+      const { start = 0, end = 0, gapsBelow = 0 } = this.#reported[partition] ?? {}
       this.#reported[partition] = reply && {
         start: Math.max(start, reply.start),
         end: Math.max(end, reply.end),
         leader: reply.leader,
         isPartial: reply.isPartial,
         compactionSlot: reply.compactionSlot,
+        gapsBelow: Math.max(gapsBelow, reply.gapsBelow ?? 0),
       }
     }
     return placements.some((placement, index) => endOf(placement) > known[index]![1])

@@ -218,8 +218,9 @@ export class Lookahead {
     const partition = group.partitions[log.partition]
     if (partition === undefined) return undefined
     const position = positionIn(group, log)
-    const compaction = this.#rangesOf(group).compactionOf(log.partition)
-    if (group.selection === undefined && position >= (compaction?.gapsBelow ?? 0))
+    const ranges = this.#rangesOf(group)
+    const compaction = ranges.compactionOf(log.partition)
+    if (group.selection === undefined && position >= ranges.gapsBelow(log.partition))
       return void this.#windows.delete(partition)
     const { seekFence } = partition
     let window = this.#windows.get(partition)

@@ -36,6 +36,8 @@ interface BatchOwner {
   readonly appendedFrom: number
   /** Throws if the replica has stopped, or the offset is below `appendedFrom`. */
   checkReadable(offset: number): void
+  /** False for a marker, for an aborted batch, and for any batch from the stable offset on. */
+  isShown(batch: CommittedBatch): boolean
 }
 
 interface SourceOptions {
@@ -139,7 +141,7 @@ export class ReplicaBatches {
     shared.replicas.set(owner.group, this)
   }
 
-  /** Call this for each entry that added records, in the order of the log. */
+  /** Call this for each entry that took offsets, in the order of the log. */
   add(entry: Entry, baseOffset: number): void {
     if (entry.recordCount > RECORDS_PER_BATCH_MAX) {
       for (const part of partsOf(entry, baseOffset)) this.#cache.add(this.#tail, part)
@@ -181,10 +183,11 @@ export class ReplicaBatches {
     if (replicas.get(this.#owner.group) === this) replicas.delete(this.#owner.group)
   }
 
-  /** The batch that holds `offset`, if it is in memory. */
+  /** The batch that holds `offset`, if it is in memory and readers may see it. */
   cached(offset: number): CommittedBatch | undefined {
     if (offset < this.#owner.appendedFrom) return undefined
-    return this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
+    const batch = this.#tail.find(offset) ?? this.#shared.pages.find(this.#pageOwner, offset)
+    return batch !== undefined && this.#owner.isShown(batch) ? batch : undefined
   }
 
   /** Reads from the batch that holds a committed offset. A read whose caller leaves while it waits returns nothing. */
@@ -243,19 +246,23 @@ export class ReplicaBatches {
 
   /** The locations that a search in the index would miss. */
   unindexedLocations(): readonly BatchLocation[] {
-    return this.#tailLocations(
-      Math.max(this.#owner.appendedFrom, this.#shared.store.indexedOffset(this.#owner.group)),
-    )
+    return this.#tailLocations(this.#owner.appendedFrom)
   }
 
+  /** Those that the index lacks, from the one that holds the offset. */
   #tailLocations(offset: number): readonly BatchLocation[] {
-    const batches = this.#tail.from(offset, Infinity, Infinity) ?? []
-    return batches.map(({ slot: at, baseOffset, recordCount, appendedAtMs }) => ({
-      slot: slot(at!),
-      baseOffset,
-      recordCount,
-      appendedAtMs,
-    }))
+    const indexed = this.#shared.store.indexedOffset(this.#owner.group)
+    const locations: BatchLocation[] = []
+    const unindexed =
+      this.#tail.from(Math.max(indexed, this.#tail.oldest?.baseOffset ?? 0), Infinity, Infinity) ?? []
+    for (const { slot: at, baseOffset, recordCount, appendedAtMs } of unindexed) {
+      const last = locations.at(-1)
+      // The parts of a long batch have one location.
+      if (last !== undefined && last.slot === at)
+        locations[locations.length - 1] = { ...last, recordCount: last.recordCount + recordCount }
+      else locations.push({ slot: slot(at!), baseOffset, recordCount, appendedAtMs })
+    }
+    return locations.filter(({ baseOffset, recordCount }) => baseOffset + recordCount > offset)
   }
 
   #newTail(): Tail {

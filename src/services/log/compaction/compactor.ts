@@ -2,6 +2,7 @@ import { isLeaderless, SynodError } from '../../../base/errors.ts'
 import { InvariantError } from '../../../base/invariant.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
+import { ABORTED_COUNT } from '../records/partition-transactions.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { ageLimit } from '../retention/retention.ts'
@@ -61,7 +62,13 @@ export class Compactor {
   turnEnded(): void {
     const { replica, machine, host, config } = this.#parts
     this.dueMs = Infinity
-    if (!isCompacted(config()) && !machine.rounds.hasBegun && this.#waiting.size === 0) return
+    if (
+      !isCompacted(config()) &&
+      !machine.rounds.hasBegun &&
+      this.#waiting.size === 0 &&
+      !this.#hasManyAborted
+    )
+      return
     if (!replica.isLeader) return this.#waiting.clear()
     // The sizes below count from the start of the log, which is about to move.
     if (this.#isRunning || replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return
@@ -78,10 +85,15 @@ export class Compactor {
     return this.#waiting.size > 0 && replica.paxos.logStart.offset >= machine.shownFrom
   }
 
+  get #hasManyAborted(): boolean {
+    return this.#parts.machine.transactions.abortedCount >= ABORTED_COUNT.round
+  }
+
   #rewriteInMs(nowMs: number): number {
     const { machine, records, time, config } = this.#parts
     // The copies of a round that did not finish stay in the log until another one does.
     if (records.lacksRecords || machine.rounds.state.unfinished.slot > 0) return 0
+    if (this.#hasManyAborted) return 0
     const freeInMs = this.#freeInMs(nowMs)
     if (!isCompacted(config())) return freeInMs
     const { tombstoneMs } = config()
@@ -142,25 +154,31 @@ export class Compactor {
     this.#oldest = { from, appendedAtMs }
   }
 
-  #runRound(isOnlyErasing: boolean): Promise<void> {
+  async #runRound(isOnlyErasing: boolean): Promise<void> {
     const { turns, machine, host } = this.#parts
     const { clock } = host.loop
     const erasures = this.#mayErase ? [...this.#waiting.values()] : []
     this.#failure = undefined
-    return turns.run(async () => {
-      const startedAtMs = clock.nowMs()
-      const round = new Round(this.#parts, erasures)
-      await round.run(isOnlyErasing)
-      for (const { id } of erasures) {
-        this.#waiting.delete(id)
-        this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
-      }
-      for (const id of [...this.#ended.keys()].slice(0, -ERASURES_MAX)) this.#ended.delete(id)
-      // Whatever its settings are, a partition then takes at most half of the time.
-      this.#restsUntilMs = 2 * clock.nowMs() - startedAtMs
-      this.#pauseMs = PAUSE_MS.min
-      this.#oldest = undefined
-    })
+    let round!: Round
+    let workMs = 0
+    const inTurn = (work: () => Promise<void>) =>
+      turns.run(async () => {
+        const startedAtMs = clock.nowMs()
+        await work()
+        workMs += clock.nowMs() - startedAtMs
+      })
+    await inTurn(() => (round = new Round(this.#parts, erasures)).run(isOnlyErasing))
+    // A transaction can stay open for minutes, and must not delay the rounds of other partitions.
+    if (round.isWaiting) await round.transactionsEnded().then(() => inTurn(() => round.resume()))
+    for (const { id } of erasures) {
+      this.#waiting.delete(id)
+      this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
+    }
+    for (const id of [...this.#ended.keys()].slice(0, -ERASURES_MAX)) this.#ended.delete(id)
+    // Whatever its settings are, a partition then takes at most half of the time.
+    this.#restsUntilMs = clock.nowMs() + workMs
+    this.#pauseMs = PAUSE_MS.min
+    this.#oldest = undefined
   }
 
   /** Wakes the replica afterwards, so that `turnEnded` takes the next step. */

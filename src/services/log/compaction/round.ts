@@ -18,7 +18,7 @@ import {
 } from '../records/committed-batch.ts'
 import { decodeStep, encodeStep, isCompactionStep, type CompactionStep } from '../records/compaction-steps.ts'
 import { batchOf } from '../records/duplicates.ts'
-import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
+import { RECORDS_PER_BATCH_MAX, splitBatch } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
@@ -61,8 +61,10 @@ export interface RoundParts {
   readonly disk: { readonly refusesWrites: boolean }
   readonly records: {
     readonly logStart: number
+    readonly trimmedBelow: number
     readonly lacksRecords: boolean
     find(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
+    findShown(from: number, limits: typeof PAGE): Promise<Pick<ReadResult, 'batches' | 'nextOffset'>>
   }
   config(): TopicConfig
   /** As `Trimming.hide`. */
@@ -78,6 +80,8 @@ export class Round {
   readonly #erased = new Map<KeyHash, number>()
   readonly #tallies: readonly { id: string; keys: Set<KeyHash>; beforeOffset: number; count: number }[]
   readonly #latest = new LatestOffsets()
+  /** The slot of its `begin`, while the round waits for transactions. */
+  #waitingRound: number | undefined
 
   constructor(parts: RoundParts, erasures: readonly Erasure[]) {
     this.#parts = parts
@@ -96,7 +100,7 @@ export class Round {
 
   /**
    * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not have the keys.
-   * Errors: those of reads and of `Replica.propose`.
+   * It returns early if transactions are open at its start: see `isWaiting`. Errors: those of reads and of `Replica.propose`.
    */
   async run(isOnlyErasing: boolean): Promise<void> {
     const { replica, machine, records, hide } = this.#parts
@@ -107,8 +111,31 @@ export class Round {
     if (isOnlyErasing && !(await this.#logHasErasedKey(throughSlot)))
       return void (await this.#propose({ kind: 'free', throughSlot }))
     // The checkpoint of this mark spares every replica a replay of its log.
-    await hide(records.logStart, STEP_TIMEOUT_MS)
+    await hide(records.trimmedBelow, STEP_TIMEOUT_MS)
     const round = await this.#propose({ kind: 'begin' })
+    const { unfinished } = machine.rounds.state
+    if (unfinished.slot !== round) throw overtaken()
+    if (machine.stableOffset < unfinished.below) this.#waitingRound = round
+    else await this.#rewrite(round)
+  }
+
+  /** `run` has only begun the round. Call `transactionsEnded`, and then `resume`. */
+  get isWaiting(): boolean {
+    return this.#waitingRound !== undefined
+  }
+
+  /** An undecided record may neither survive for certain nor replace another. */
+  async transactionsEnded(): Promise<void> {
+    const { machine } = this.#parts
+    while (machine.stableOffset < machine.rounds.state.unfinished.below) await this.#pause(RETRY_MS)
+  }
+
+  resume(): Promise<void> {
+    return this.#rewrite(this.#waitingRound!)
+  }
+
+  async #rewrite(round: number): Promise<void> {
+    const { machine } = this.#parts
     const { unfinished } = machine.rounds.state
     if (unfinished.slot !== round) throw overtaken()
     await this.#propose({ kind: 'activate', round, ...(await this.#copySurvivors(round, unfinished.below)) })
@@ -187,7 +214,7 @@ export class Round {
     return false
   }
 
-  /** The records from `from` up to `below` that are not trimmed. */
+  /** The records from `from` up to `below` that are neither trimmed nor aborted. */
   async *#pages(from: number, below: number): AsyncGenerator<readonly EncodedRecord[]> {
     const { records } = this.#parts
     for (let next = from; ;) {
@@ -195,13 +222,14 @@ export class Round {
         const first = Math.max(next, records.logStart)
         return {
           start: first,
-          ...(first < below ? await records.find(first, PAGE) : { batches: [], nextOffset: below }),
+          ...(first < below ? await records.findShown(first, PAGE) : { batches: [], nextOffset: below }),
         }
       })
       const page = batches.flatMap((batch) => encodedRecords(batch, start, below))
       yield page
       if ((next = nextOffset) >= below) return
-      await this.#pauseAfter(page)
+      // Aborted records cost a read too.
+      await (page.length > 0 ? this.#pauseAfter(page) : this.#pause(PAGE.bytesMax / READ_BYTES_PER_MS))
     }
   }
 
@@ -213,11 +241,12 @@ export class Round {
     for (let next = slot(afterSlot + 1); next <= last && this.#erased.size > 0;) {
       const entries = await host.store.readEntries(replica.group, next, last, PAGE.bytesMax)
       if (entries.length === 0) throw overtaken()
-      const records = entries.flatMap(recordsIn)
-      const keys = records.map(({ bytes }) => keyOfRecord(bytes))
-      if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
+      for (const records of recordsIn(entries)) {
+        const keys = records.map(({ bytes }) => keyOfRecord(bytes))
+        if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
+        await this.#pauseAfter(records)
+      }
       next = slot(entries.at(-1)!.slot + 1)
-      await this.#pauseAfter(records)
     }
     return false
   }
@@ -284,13 +313,24 @@ function isKeysTombstone({ bytes }: EncodedRecord): boolean {
   return isTombstoneRecord(bytes) && keyOfRecord(bytes) !== undefined
 }
 
-/** Their offsets have no meaning. */
-function recordsIn(entry: Entry): readonly EncodedRecord[] {
+/** In pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
+function* recordsIn(entries: readonly Entry[]): Generator<readonly EncodedRecord[]> {
+  const page: EncodedRecord[] = []
+  for (const body of entries.flatMap(batchesIn)) {
+    page.push(...encodedRecords(committedBatch(body, 0)))
+    if (page.length >= PAGE.recordsMax) yield page.splice(0)
+  }
+  yield page
+}
+
+function batchesIn(entry: Entry): readonly Uint8Array[] {
   if (entry.kind !== ENTRY_KIND.DATA) return []
-  if (!isCompactionStep(entry.body))
-    return batchOf(entry) === undefined ? [] : encodedRecords(committedBatch(entry.body, 0))
-  const step = decodeStep(entry.body)
-  return step.kind === 'copy' ? encodedRecords(committedBatch(step.batch, 0)) : []
+  if (isCompactionStep(entry.body)) {
+    const step = decodeStep(entry.body)
+    return step.kind === 'copy' ? [step.batch] : []
+  }
+  if (batchOf(entry) === undefined) return []
+  return entry.recordCount > RECORDS_PER_BATCH_MAX ? splitBatch(entry.body) : [entry.body]
 }
 
 function overtaken(): SynodError {

@@ -9,6 +9,8 @@ import type { KeyIndex } from './key-index.ts'
 import { CHECK_AGAIN } from './guards.ts'
 import { findInLatest } from './lookups.ts'
 
+const ANSWER_MS = 500
+
 export interface ConditionalAppend {
   /** No other append may use this object. */
   readonly batch: Uint8Array
@@ -34,6 +36,7 @@ export async function appendIf(
   try {
     for (let isConfirmed = false; clock.nowMs() < deadlineMs;) {
       guard.isOutdated = false
+      if (partition.highWatermark < partition.logEnd) await transactionsEnded(index, clock, deadlineMs)
       const error = await firstUnmet(index, conditions, keys, () => clock.nowMs() >= deadlineMs)
       if (error === undefined) {
         try {
@@ -60,6 +63,23 @@ export async function appendIf(
     guards.close(batch)
   }
   throw tooLate()
+}
+
+/** A lookup sees only the records below the high watermark, and the guard only those that come after it was reset. */
+async function transactionsEnded(
+  { partition, guards }: KeyIndex,
+  clock: Timers,
+  deadlineMs: number,
+): Promise<void> {
+  for (const { logEnd } = partition; partition.highWatermark < logEnd; await guards.nextApplied(clock)) {
+    // The caller must get this reason before its own timeout, which would leave the outcome unknown.
+    if (clock.nowMs() < deadlineMs - ANSWER_MS) continue
+    throw new SynodError(
+      'overloaded',
+      `The condition cannot be checked while the transaction at offset ${partition.highWatermark} is open; nothing was stored.`,
+      { hint: 'Retry. The topic setting `transactions: false` rules this out.', retryAfterMs: 1_000 },
+    )
+  }
 }
 
 function tooLate(): SynodError {

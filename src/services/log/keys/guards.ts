@@ -105,5 +105,9 @@ export class ConditionGuards {
 
 /** A round can have thousands of copies, and a lookup that started again after each might never end. */
 function mayRemoveValues({ kind, body }: Entry): boolean {
-  return kind !== ENTRY_KIND.DATA || !isCompactionStep(body) || decodeStep(body).kind === 'activate'
+  return (
+    kind !== ENTRY_KIND.DATA ||
+    !isCompactionStep(body) ||
+    ['activate', 'hide'].includes(decodeStep(body).kind)
+  )
 }

@@ -228,7 +228,8 @@ export class Indexer implements IndexHost {
     }
     if (isStale(index.serving, index)) index.next ??= newHead(index, database.newGeneration(), false)
     const heads = index.next === undefined ? [index.serving] : [index.serving, index.next]
-    const { slot, chain, nextOffset: untilOffset } = partition.replica.position
+    const { slot, chain } = partition.replica.position
+    const untilOffset = partition.highWatermark
     // A head must name an entry that survives a crash, or `fitsLog` would demand a rebuild.
     const error = () => index.behind()
     await partition.replica.flushed({ clock, ms: FLUSH_TIMEOUT_MS, error })

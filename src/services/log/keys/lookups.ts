@@ -42,7 +42,9 @@ export function findInLatest<Result>(
 export function hasStrays(index: KeyIndex): Promise<boolean> {
   return look(index, undefined, async (view) => {
     let isFound = index.serving?.hasStrays === true
-    await view.eachUncovered(index.partition.highWatermark, (key) => {
+    // The answer must stay true when an open transaction commits.
+    view.isUncommitted = true
+    await view.eachUncovered(index.partition.logEnd, (key) => {
       isFound ||= index.partitionOf(key) !== index.placement.partition
     })
     return isFound
@@ -110,6 +112,7 @@ async function look<Result>(
 
 /** The index and the log as they are at one moment. */
 class View {
+  isUncommitted = false
   readonly #index: KeyIndex
   readonly #holder: Holder | undefined
   readonly #head: GenerationHead | undefined
@@ -198,7 +201,14 @@ class View {
 
   /** For an offset below the high watermark. */
   async #read(fromOffset: number, limits: { readonly recordsMax: number; readonly bytesMax: number }) {
-    const bounds = { fromOffset, ...limits, waitMs: 0, signal: undefined, holder: this.#holder }
+    const bounds = {
+      fromOffset,
+      ...limits,
+      waitMs: 0,
+      signal: undefined,
+      holder: this.#holder,
+      isUncommitted: this.isUncommitted,
+    }
     const read = await this.#index.partition.read(bounds)
     // The replica was reset to a shorter log.
     if (read.nextOffset <= fromOffset) throw this.#index.behind()

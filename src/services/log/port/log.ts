@@ -20,7 +20,7 @@ export interface Log {
    * 'replica-damaged', 'no-leader'.
    */
   read(request: ReadRequest): Promise<ReadResult>
-  /** Converts a start position to an offset. Errors: 'no-leader', 'no-quorum', 'offset-out-of-range', 'replica-behind'. */
+  /** Converts a start position to an offset. Errors: 'no-leader', 'no-quorum', 'offset-out-of-range', 'replica-behind', 'overloaded'. */
   resolve(
     topic: Topic,
     partition: number,
@@ -28,8 +28,20 @@ export interface Log {
     freshness?: Freshness,
     holder?: Holder,
   ): Promise<number>
+  /** The Kafka producers that the partition's leader remembers. Errors: 'no-leader', 'no-quorum'. */
+  producers(topic: Topic, partition: number, holder?: Holder): Promise<readonly KafkaProducer[]>
   /** The partition's leader as far as this broker knows. It is only a hint. */
   leaderOf(topic: Topic, partition: number): BrokerId | undefined
+}
+
+export interface KafkaProducer {
+  readonly producerId: number
+  readonly epoch: number
+  readonly lastSeq: number
+  /** Of its last batch. */
+  readonly appendedAtMs: number
+  /** The first offset of its open transaction. */
+  readonly openFrom?: number | undefined
 }
 
 /** How recent a read must be. The default is the local replica's committed records, plus all that this broker acknowledged. */
@@ -72,6 +84,8 @@ export interface AppendReceipt {
   /** The slot that holds the records. It is missing for a duplicate. */
   readonly slot?: number
   readonly leader: BrokerId
+  /** An open transaction keeps the records from readers for now. */
+  readonly isHeldBack?: true
 }
 
 export interface ReadBounds {
@@ -140,6 +154,14 @@ export interface ReadResult {
   readonly isLeaderless?: boolean
   /** What a scan has looked at. */
   readonly scanned?: Scanned | undefined
+}
+
+/** Where a log ends for a reader. A replica has these fields too. */
+export function readableEnd(
+  log: Pick<ReadResult, 'highWatermark' | 'logEnd'>,
+  isUncommitted: boolean | undefined,
+): number {
+  return isUncommitted === true ? (log.logEnd ?? log.highWatermark) : log.highWatermark
 }
 
 export type StartPosition =

@@ -125,7 +125,7 @@ export function participationError(refusal: WriteRefusal): SynodError {
   const detail =
     refusal === 'transaction-ended'
       ? 'The transaction ended before this write arrived.'
-      : `The partition or group shard already takes part in ${OPEN_TRANSACTIONS_MAX} open transactions.`
+      : `The partition or group shard already takes part in ${OPEN_TRANSACTIONS_MAX} open transactions, or must first remove the records of aborted ones.`
   return new SynodError(refusal, detail)
 }
 

@@ -99,6 +99,11 @@ export function kafkaIdempotency(producerId: number, epoch: number, seq: number)
   return { kind: 'producer', id: `kafka:${producerId}`, epoch, seq, isKafka: true }
 }
 
+/** Undefined for other producers. */
+export function kafkaProducerIdOf(id: string): number | undefined {
+  return /^kafka:(?:0|[1-9]\d{0,15})$/.test(id) ? Number(id.slice('kafka:'.length)) : undefined
+}
+
 /** The limits of one append. More than 1,000 records need feature level 3. */
 export const RECORDS_PER_APPEND_MAX = 262_144
 export const BATCH_BYTES_MAX = 16 * 1024 * 1024

@@ -1,6 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { AppendReceipt } from '../port/log.ts'
+import { participationError } from '../port/participation.ts'
 import type { AppliedBatch } from './record-machine.ts'
 
 /** Converts the state machine's result to a receipt, or throws the corresponding error. */
@@ -64,6 +65,10 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
         hint: `Read up to ${result.highWatermark}, then send again with Expected-Offset: ${result.highWatermark}.`,
         facts: { highWatermark: result.highWatermark },
       })
+    case 'transaction-ended':
+    case 'too-many-transactions':
+      throw participationError(result.kind)
+    case 'marked':
     case 'control':
       throw new SynodError('internal', 'The batch could not be read back.')
   }

@@ -31,6 +31,8 @@ interface StepFields {
   readonly activate: { readonly round: number; readonly batchCount: number } & CompactionProgress
   /** The leader's log begins after this slot, and so must that of every replica. */
   readonly free: { readonly throughSlot: number }
+  /** Trims inside a batch, where no log can begin. It belongs to no round. */
+  readonly hide: { readonly beforeOffset: number }
 }
 
 export type CompactionStep = {
@@ -40,13 +42,14 @@ export type CompactionStep = {
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
 /** The second byte is the index in this list. It is stored: only add to its end. */
-const KINDS = ['begin', 'copy', 'activate', 'free'] as const
+const KINDS = ['begin', 'copy', 'activate', 'free', 'hide'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
   begin: struct<object>({}),
   copy: struct({ round: u64, index: u32, batch: remainingBytes }),
   activate: struct({ round: u64, batchCount: u32, ...PROGRESS_FIELDS }),
   free: struct({ throughSlot: u64 }),
+  hide: struct({ beforeOffset: u64 }),
 }
 
 export function isCompactionStep(body: Uint8Array): boolean {

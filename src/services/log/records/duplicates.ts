@@ -1,3 +1,4 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { decideKey, type KeyState } from './idempotency-keys.ts'
@@ -9,23 +10,45 @@ import {
   type Decision,
   type ProducerState,
 } from './producers.ts'
-import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
-import { MalformedBatchError } from './record-codec.ts'
+import { contentChecksum, eachRecord, hasUnknownFlag, peekBatch, type BatchHeader } from './record-batch.ts'
+import { checkRecordEncoding, MalformedBatchError } from './record-codec.ts'
 
-/** The parts of a batch that deduplication needs. */
+/** The parts of a batch that the state machine needs. */
 export interface OfferedBatch extends BatchHeader {
   /** `contentChecksum`, or 0 if no rule compares it. */
   readonly checksum: number
+  /** The highest timestamp that its producer gave, if any. */
+  readonly highestMs: number | undefined
+  /** Some records have only their append time. */
+  readonly hasUntimed: boolean
 }
 
 /** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
 export function readOffered(body: Uint8Array): OfferedBatch {
-  const header = checkBatch(body)
+  const bytes = asBuffer(body)
+  const header = peekBatch(bytes)
+  let highestMs: number | undefined
+  let hasUntimed = false
+  eachRecord(bytes, header, (start, end) => {
+    const timestampMs = checkRecordEncoding(bytes, start, end)
+    if (timestampMs === undefined) hasUntimed = true
+    else if (highestMs === undefined || timestampMs > highestMs) highestMs = timestampMs
+  })
   const { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart } = header
   const isCompared =
     idempotency !== undefined && !(idempotency.kind === 'producer' && idempotency.isKafka === true)
   const checksum = isCompared ? contentChecksum(body, header) : 0
-  return { appendedAtMs, recordCount, idempotency, expectedOffset, transaction, contentStart, checksum }
+  return {
+    appendedAtMs,
+    recordCount,
+    idempotency,
+    expectedOffset,
+    transaction,
+    contentStart,
+    checksum,
+    highestMs,
+    hasUntimed,
+  }
 }
 
 /** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */

@@ -181,7 +181,20 @@ const PRODUCER_STATE = mapped(
 
 /** The producers of one partition. */
 export class ProducerTable extends StateTable<ProducerState> {
-  constructor() {
+  readonly #isNeeded: (id: string) => boolean
+
+  /** The table never evicts a producer that `isNeeded`. There must be fewer of them than it holds. */
+  constructor(isNeeded: (id: string) => boolean = () => false) {
     super(PRODUCERS_MAX, { prefix: 1, layout: PRODUCER_STATE, slotOf: (state) => state.lastSlot })
+    this.#isNeeded = isNeeded
+  }
+
+  all(): Iterable<readonly [id: string, state: ProducerState]> {
+    return this.entries
+  }
+
+  protected override nextToEvict(): string {
+    for (const id of this.entries.keys()) if (!this.#isNeeded(id)) return id
+    return super.nextToEvict()
   }
 }

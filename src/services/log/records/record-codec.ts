@@ -233,16 +233,16 @@ class RecordReader {
   }
 }
 
-/** Throws `MalformedBatchError` unless `readStoredRecord` would succeed on these bytes. Allocates no strings. */
+/** Throws `MalformedBatchError` unless `readStoredRecord` would succeed on these bytes. Allocates no strings. Returns the producer's timestamp. */
 export function checkRecordEncoding(
   bytes: Buffer,
   start: number,
   end: number,
   onHeaderName?: (start: number, end: number) => void,
-): void {
+): number | undefined {
   const reader = new RecordReader(bytes, start, end)
   const flags = reader.flags()
-  if (flags & HAS_TIMESTAMP) reader.timestamp()
+  const timestampMs = flags & HAS_TIMESTAMP ? reader.timestamp() : undefined
   if (flags & HAS_KEY) reader.take(reader.keyLength())
   if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
   if (flags & HAS_HEADERS) {
@@ -255,6 +255,7 @@ export function checkRecordEncoding(
     }
   }
   checkValueLength(flags, end - reader.at)
+  return timestampMs
 }
 
 export function hasHeaders(bytes: Buffer, start: number): boolean {
@@ -267,6 +268,11 @@ export function keyOfRecord(record: Buffer): Buffer | undefined {
   if ((flags & HAS_KEY) === 0) return undefined
   const at = flags & HAS_TIMESTAMP ? 13 : 5
   return record.subarray(at, at + readU32(record, at - 4))
+}
+
+/** The producer's timestamp in an encoded record. */
+export function timestampOfRecord(record: Buffer): number | undefined {
+  return record[0]! & HAS_TIMESTAMP ? readInt53(record, 1) : undefined
 }
 
 export function isTombstoneRecord(record: Buffer): boolean {

@@ -1,4 +1,3 @@
-import { fromBytes, toBytes, u64 } from '../../../base/codec/layout.ts'
 import { NO_SLOT, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
@@ -15,19 +14,28 @@ import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './id
 import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../../../replication/replica/state-machine.ts'
 import { decodeStep, isCompactionStep } from './compaction-steps.ts'
+import type { KafkaProducer } from '../port/log.ts'
+import type { WriteRefusal } from '../port/participation.ts'
+import { kafkaProducerIdOf } from '../port/record.ts'
+import type { Marker } from '../port/transaction.ts'
+import { PartitionTransactions } from './partition-transactions.ts'
+import { isMarker } from './record-batch.ts'
+import { RisingOffset } from './rising-offset.ts'
 import { Rounds } from './rounds.ts'
+import { Stretches } from './stretches.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =
   | ({ readonly kind: 'appended' } & BatchLocation)
   | Exclude<DuplicateVerdict, { readonly kind: 'append' }>
+  | { readonly kind: WriteRefusal }
+  /** A marker. `baseOffset` is the offset that it took, if any. */
+  | { readonly kind: 'marked'; readonly baseOffset: number | undefined }
   | { readonly kind: 'control' }
 
 const CONTROL: AppliedBatch = { kind: 'control' }
 const NO_ROWS: readonly Row[] = []
-/** The key of the row for `shownFrom`. It is stored on disk: do not change it. */
-const SHOWN_ROW_KEY = Buffer.of(3)
 
 /**
  * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
@@ -36,13 +44,15 @@ const SHOWN_ROW_KEY = Buffer.of(3)
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {
   readonly timeSteps = new TimeSteps()
   readonly rounds = new Rounds()
-  readonly #producers = new ProducerTable()
+  readonly transactions = new PartitionTransactions()
+  readonly stretches = new Stretches()
+  readonly #producers = new ProducerTable((id) => this.hasOpenTransaction(id))
   readonly #keys: KeyTable
   #appliedSlot: Slot = NO_SLOT
   #nextOffset = 0
   #lastAppendedAtMs = 0
-  #shownFrom = 0
-  #isShownFromChanged = false
+  readonly #shownFrom = new RisingOffset(3)
+  readonly #hiddenBelow = new RisingOffset(7)
   #location: BatchLocation | undefined
   #hasChanges = false
 
@@ -55,9 +65,14 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return this.#appliedSlot
   }
 
-  /** The high watermark: the offset after the last applied record. */
+  /** The end of the log: the offset after the last applied record. */
   get nextOffset(): number {
     return this.#nextOffset
+  }
+
+  /** The high watermark: no record below it is in an open transaction. It never falls, and lies between two batches. */
+  get stableOffset(): number {
+    return Math.min(this.#nextOffset, this.transactions.firstOpenOffset)
   }
 
   /** The append time of the last applied batch, including duplicates. It decreases only at one of `timeSteps`. */
@@ -70,9 +85,14 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return this.#location
   }
 
-  /** Records below this offset are trimmed. Readers do not see them, even if they are still on disk. */
+  /** Records below this offset are trimmed. Readers do not see them, even if they are still on disk. The log can begin here. */
   get shownFrom(): number {
-    return this.#shownFrom
+    return this.#shownFrom.value
+  }
+
+  /** Like `shownFrom`, for a trim inside a batch. These records stay on disk as long as the rest of their batch. */
+  get hiddenBelow(): number {
+    return this.#hiddenBelow.value
   }
 
   get producerCount(): number {
@@ -85,6 +105,27 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
   producer(id: string): ProducerState | undefined {
     return this.#producers.get(id)
+  }
+
+  /** If such a producer were evicted, its transaction could store a retried batch twice. */
+  hasOpenTransaction(id: string): boolean {
+    if (this.transactions.firstOpenOffset === Infinity) return false
+    return this.transactions.firstOffsetOf(kafkaProducerIdOf(id) ?? 0) !== undefined
+  }
+
+  kafkaProducers(): KafkaProducer[] {
+    return [...this.#producers.all()].flatMap(([id, { epoch, lastSeq, batches }]) => {
+      const producerId = kafkaProducerIdOf(id)
+      if (producerId === undefined) return []
+      const { appendedAtMs } = batches.at(-1)!
+      return {
+        producerId,
+        epoch,
+        lastSeq,
+        appendedAtMs,
+        openFrom: this.transactions.firstOffsetOf(producerId),
+      }
+    })
   }
 
   key(key: string, atMs: number): KeyState | undefined {
@@ -104,7 +145,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     if (isCompactionStep(entry.body)) return this.#applyStep(entry)
     const batch = batchOf(entry)
     if (batch === undefined) return CONTROL
-    const appendedAtMs = nextAppendTime(this.#lastAppendedAtMs, batch.appendedAtMs)
+    const beforeMs = this.#lastAppendedAtMs
+    const appendedAtMs = nextAppendTime(beforeMs, batch.appendedAtMs)
     if (appendedAtMs < this.#lastAppendedAtMs) {
       this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs: appendedAtMs })
       this.#hasChanges = true
@@ -114,24 +156,46 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       this.#keys.forgetAged(appendedAtMs)
       this.#hasChanges = true
     }
-    const verdict = decideAppend(this, batch, appendedAtMs)
     const { slot } = entry
+    const { transaction, recordCount, highestMs } = batch
+    if (isMarker(transaction)) return this.#applyMarker(transaction, slot)
+    const verdict = decideAppend(this, batch, appendedAtMs)
     if (verdict.kind === 'duplicate') this.#rememberRepeatedWork(batch, slot, verdict.appendedAtMs)
     if (verdict.kind !== 'append') return verdict
+    const refusal = transaction && this.transactions.refusal(transaction)
+    if (refusal !== undefined) return { kind: refusal }
     const baseOffset = this.#nextOffset
-    const { recordCount } = batch
     this.#remember(batch, { slot, baseOffset, appendedAtMs })
     this.#nextOffset = baseOffset + recordCount
     this.#location = { slot, baseOffset, recordCount, appendedAtMs }
+    if (transaction !== undefined) this.transactions.write(transaction, baseOffset, this.#nextOffset)
+    if (highestMs !== undefined) {
+      const topMs = batch.hasUntimed ? Math.max(highestMs, appendedAtMs) : highestMs
+      const times = { highestMs: topMs, leadMs: topMs - appendedAtMs }
+      this.stretches.add(
+        { from: baseOffset, end: this.#nextOffset, bytes: entry.body.length, ...times },
+        beforeMs,
+      )
+    }
+    if (transaction !== undefined || highestMs !== undefined) this.#hasChanges = true
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
   }
 
+  #applyMarker(marker: Marker, slot: Slot): AppliedBatch {
+    const baseOffset = this.#nextOffset
+    this.#hasChanges = true
+    if (!this.transactions.mark(marker, baseOffset)) return { kind: 'marked', baseOffset: undefined }
+    this.stretches.passOver(baseOffset)
+    this.#nextOffset++
+    this.#location = { slot, baseOffset, recordCount: 1, appendedAtMs: this.#lastAppendedAtMs }
+    return { kind: 'marked', baseOffset }
+  }
+
   #applyStep({ slot, body }: Entry): AppliedBatch {
-    this.rounds.apply(decodeStep(body), {
-      slot,
-      below: this.#nextOffset,
-      lastAppendedAtMs: this.#lastAppendedAtMs,
-    })
+    const step = decodeStep(body)
+    if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
+    else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
+    if (step.kind === 'activate') this.transactions.forgetBelow(this.rounds.state.active.below)
     this.#hasChanges = true
     return CONTROL
   }
@@ -172,40 +236,40 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   }
 
   #hide(entry: Entry): void {
-    const before = Math.min(decodeTrim(entry.body)?.beforeOffset ?? 0, this.#nextOffset)
-    if (before <= this.#shownFrom) return
-    this.#shownFrom = before
-    this.#isShownFromChanged = true
+    const before = Math.min(decodeTrim(entry.body)?.beforeOffset ?? 0, this.stableOffset)
+    if (before <= this.#shownFrom.value) return
+    this.#shownFrom.raise(before)
+    this.transactions.forgetBelow(before)
+    this.stretches.forgetBelow(before)
     this.#hasChanges = true
   }
 
   takeRows(): readonly Row[] {
     if (!this.#hasChanges) return NO_ROWS
     this.#hasChanges = false
-    const rows = [
+    return [
       ...this.#producers.takeRows(),
       ...this.#keys.takeRows(),
       ...this.timeSteps.takeRows(),
       ...this.rounds.takeRows(),
+      ...this.#shownFrom.takeRows(),
+      ...this.#hiddenBelow.takeRows(),
+      ...this.transactions.takeRows(),
+      ...this.stretches.takeRows(),
     ]
-    if (this.#isShownFromChanged) rows.push(this.#shownRow())
-    this.#isShownFromChanged = false
-    return rows
   }
 
   allRows(): Iterable<Row> {
-    const shown = this.#shownFrom > 0 ? [this.#shownRow()] : []
     return each(
       this.#producers.allRows(),
       this.#keys.allRows(),
-      shown,
+      this.#shownFrom.allRows(),
       this.timeSteps.allRows(),
       ...this.rounds.allRows(),
+      this.#hiddenBelow.allRows(),
+      ...this.transactions.allRows(),
+      this.stretches.allRows(),
     )
-  }
-
-  #shownRow(): Row {
-    return { key: SHOWN_ROW_KEY, value: toBytes(u64, this.#shownFrom) }
   }
 
   restore(rows: readonly Row[], applied: AppliedPoint): void {
@@ -214,9 +278,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#keys.restore(rows)
     this.timeSteps.restore(rows)
     this.rounds.restore(rows)
-    const shown = rows.find((row) => row.key[0] === SHOWN_ROW_KEY[0])?.value
-    this.#shownFrom = shown === undefined ? 0 : fromBytes(u64, shown)
-    this.#isShownFromChanged = false
+    for (const part of [this.#shownFrom, this.#hiddenBelow, this.transactions, this.stretches])
+      part.restore(rows)
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset
     this.#lastAppendedAtMs = applied.lastAppendedAtMs

@@ -28,7 +28,11 @@ export class StateTable<State> extends Table<string, State> {
 
   override set(id: string, state: State): void {
     this.entries.delete(id)
-    while (this.entries.size >= this.#sizeMax) this.delete(this.entries.keys().next().value!)
+    while (this.entries.size >= this.#sizeMax) this.delete(this.nextToEvict())
     super.set(id, state)
+  }
+
+  protected nextToEvict(): string {
+    return this.entries.keys().next().value!
   }
 }

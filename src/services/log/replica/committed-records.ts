@@ -11,15 +11,20 @@ import {
   type ReadLimits,
   type ReplicaBatches,
 } from '../batches/batch-source.ts'
-import type { ReadResult } from '../port/log.ts'
+import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
-import { committedBatch } from '../records/committed-batch.ts'
+import { batchBody, committedBatch } from '../records/committed-batch.ts'
 import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import { isMarker, transactionOf } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
 import { firstIndex, type SurvivorBatch } from '../records/rounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
 
 const FLUSH_WAIT_MS = 5_000
+/** How far a read goes on while it finds only markers and aborted records. */
+const HIDDEN_MAX = { steps: 8, bytes: 64 * 1024 }
+
+type ShownLimits = ReadLimits & Pick<ReadBounds, 'isUncommitted'>
 
 export type Found = Pick<ReadResult, 'batches' | 'nextOffset'>
 
@@ -49,11 +54,16 @@ export class CommittedRecords {
 
   /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
+    return Math.max(this.trimmedBelow, this.#parts.machine.hiddenBelow)
+  }
+
+  /** `logStart`, or the start of its batch. A TRIM entry may name this offset. */
+  get trimmedBelow(): number {
     const { shownFrom, rounds } = this.#parts.machine
     return rounds.hasBegun ? shownFrom : Math.max(this.#parts.replica().paxos.logStart.offset, shownFrom)
   }
 
-  /** From this offset on, there are no gaps. */
+  /** From this offset on, the log has the batches as they were appended. */
   get appendedFrom(): number {
     return Math.max(this.logStart, this.#parts.machine.rounds.state.active.below)
   }
@@ -85,7 +95,56 @@ export class CommittedRecords {
     if (offset < Math.max(this.appendedFrom, start.offset)) throw new TrimmedSlotError(this.group, start.slot)
   }
 
-  /** The batches from a committed offset on. Errors: those of `check`, 'replica-behind', and those of the store. */
+  /** Whether a reader gets this batch. No reader gets a marker. */
+  isShown(batch: CommittedBatch, isUncommitted = false): boolean {
+    const { transactions } = this.#parts.machine
+    if (!isUncommitted && batch.baseOffset >= transactions.firstOpenOffset) return false
+    const transaction = transactionOf(batchBody(batch))
+    if (transaction === undefined) return true
+    if (isMarker(transaction)) return false
+    return isUncommitted || !transactions.isAborted(transaction.producerId, batch.baseOffset)
+  }
+
+  /** Like `findShown`, or undefined if that needs the disk or more than one step. */
+  shownInMemory(from: number, limits: ShownLimits): Found | undefined {
+    const batches = this.batches.inMemory(from, limits)
+    if (batches === undefined) return undefined
+    const found = this.#shownPart({ batches, nextOffset: batches.at(-1)?.endOffset ?? from }, from, limits)
+    return found.batches.length > 0 ? found : undefined
+  }
+
+  /** What a reader gets from an offset below the end that it may see. Errors: as `find`. */
+  async findShown(from: number, limits: ShownLimits): Promise<Found> {
+    for (let [next, steps, bytes] = [from, 0, 0]; ;) {
+      const all = await this.find(next, limits)
+      // A trim or a round has overtaken the read, so the machine may no longer know that these records were aborted.
+      const isOvertaken = (batch: CommittedBatch) =>
+        transactionOf(batchBody(batch)) !== undefined && batch.endOffset <= this.appendedFrom
+      if (all.batches.some(isOvertaken)) continue
+      const found = this.#shownPart(all, next, limits)
+      if (found.batches.length > 0 || all.batches.length === 0 || found.nextOffset >= this.#endFor(limits))
+        return found
+      for (const { byteLength } of all.batches) bytes += byteLength
+      if (++steps === HIDDEN_MAX.steps || bytes >= HIDDEN_MAX.bytes) return found
+      next = found.nextOffset
+    }
+  }
+
+  #shownPart(found: Found, from: number, limits: ShownLimits): Found {
+    const { firstOpenOffset, gapsBelow } = this.#parts.machine.transactions
+    if (firstOpenOffset >= found.nextOffset && gapsBelow <= from) return found
+    return {
+      batches: found.batches.filter((batch) => this.isShown(batch, limits.isUncommitted)),
+      nextOffset: Math.max(from, Math.min(found.nextOffset, this.#endFor(limits))),
+    }
+  }
+
+  #endFor({ isUncommitted }: ShownLimits): number {
+    const { machine } = this.#parts
+    return isUncommitted === true ? machine.nextOffset : machine.stableOffset
+  }
+
+  /** All batches from a committed offset on, also those that no reader may get. Errors: those of `check`, 'replica-behind', and those of the store. */
   find(from: number, limits: ReadLimits): Promise<Found> {
     return this.#retried(from, async () => {
       const { below } = this.#parts.machine.rounds.state.active
@@ -138,7 +197,7 @@ export class CommittedRecords {
     })
   }
 
-  /** The first offset from which all records were appended at or after the time. It is at most the high watermark. */
+  /** The first offset from which all records were appended at or after the time. It lies between `trimmedBelow` and the end of the log. */
   offsetAt(timeMs: number): Promise<number> {
     const { host, time, machine } = this.#parts
     const nowMs = time.nowMs()
@@ -152,14 +211,22 @@ export class CommittedRecords {
       const location = (await host.store.findTime(this.group, timeMs, timeOf)) ?? newest
       const offset = Math.min(location?.baseOffset ?? end, machine.nextOffset)
       const { survivors, state } = machine.rounds
-      if (offset > state.active.below) return Math.max(this.logStart, offset)
+      if (offset > state.active.below) return Math.max(this.trimmedBelow, offset)
       const earlier =
         survivors[firstIndex(survivors, (each) => isLater(each.baseOffset, each.appendedAtMs)) - 1]
-      if (earlier === undefined || earlier.endOffset <= this.logStart) return this.logStart
+      if (earlier === undefined || earlier.endOffset <= this.logStart) return this.trimmedBelow
       const batch = await this.#survivorBatch(earlier, {})
       let index = batch.recordCount - 1
       while (index > 0 && isLater(batch.offsetOf(index), batch.appendedAtMsOf(index))) index--
-      return Math.max(this.logStart, batch.offsetOf(index) + 1)
+      return Math.max(this.trimmedBelow, batch.offsetOf(index) + 1)
+    })
+  }
+
+  /** Where the append that holds this offset begins. Among survivors, and at the end of the log, that is the offset itself. */
+  appendStartOf(offset: number): Promise<number> {
+    return this.#retried(offset, async () => {
+      if (offset <= this.appendedFrom || offset >= this.#parts.machine.nextOffset) return offset
+      return (await this.batches.locations(offset, 1))[0]!.baseOffset
     })
   }
 

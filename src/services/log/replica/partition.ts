@@ -1,9 +1,15 @@
-import { Waiters } from '../../../base/time/waiters.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
-import type { AppendReceipt, ReadBounds, ReadResult } from '../port/log.ts'
+import {
+  readableEnd,
+  type AppendReceipt,
+  type KafkaProducer,
+  type ReadBounds,
+  type ReadResult,
+} from '../port/log.ts'
+import type { Marker, Participant, TransactionRef } from '../port/transaction.ts'
 import type { TopicConfig } from '../../../base/topic-settings.ts'
-import { SynodError } from '../../../base/errors.ts'
+import type { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
@@ -17,7 +23,7 @@ import { outOfRange } from '../../../replication/errors.ts'
 import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
-import { recordCountOf, setAppendedAt } from '../records/record-batch.ts'
+import { encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
@@ -26,8 +32,10 @@ import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Compactor } from '../compaction/compactor.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { isCompactionStep } from '../records/compaction-steps.ts'
+import { encodeStep, isCompactionStep } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
+import type { Stretch } from '../records/stretches.ts'
+import { WaitingReaders } from './waiting-readers.ts'
 import { Trimming } from '../retention/trimming.ts'
 
 /** Shared by all partitions of a broker. */
@@ -56,11 +64,8 @@ export function recordsKind(resources: RecordResources): GroupKind<Partition> {
   }
 }
 
-/** The limit of readers that wait for new records of one partition. */
-export const READERS_MAX = 100_000
-
 /** This broker's replica of one partition: appends records and reads committed batches. */
-export class Partition implements HostedGroup {
+export class Partition implements HostedGroup, Participant {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
   readonly appends = new RunningAppends()
@@ -71,7 +76,8 @@ export class Partition implements HostedGroup {
   readonly #shared: Pick<PartitionOptions, 'host' | 'time' | 'configureKeys'>
   readonly #records: CommittedRecords
   readonly #batches: ReplicaBatches
-  readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
+  readonly #readers: WaitingReaders
+  #uncommittedReaders: WaitingReaders | undefined
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
   readonly #lateCheckpoints: LateCheckpoints
@@ -80,7 +86,6 @@ export class Partition implements HostedGroup {
   #config: TopicConfig
   #rates: RateHistory
   #stampedMs: number
-  #notifiedHighWatermark: number
   #stopError: SynodError | undefined
 
   constructor(options: PartitionOptions) {
@@ -100,7 +105,7 @@ export class Partition implements HostedGroup {
     this.#machine.restore(options.rows, applied)
     this.#rates = new RateHistory(applied.lastAppendedAtMs)
     this.#stampedMs = applied.lastAppendedAtMs
-    this.#notifiedHighWatermark = applied.nextOffset
+    this.#readers = new WaitingReaders(machine.stableOffset)
     const { clock } = host.loop
     this.#allInSyncAcks = new AllInSyncAcks(clock)
     this.replica = new Replica<AppliedBatch>({
@@ -126,7 +131,7 @@ export class Partition implements HostedGroup {
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
     const own = { replica: this.replica, machine }
     const search = {
-      offsetAt: (timeMs: number) => this.offsetAt(timeMs),
+      offsetAt: (timeMs: number) => this.#records.offsetAt(timeMs),
       offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
     }
     this.#trimming = new Trimming({ ...own, config, clock, time, search })
@@ -151,8 +156,23 @@ export class Partition implements HostedGroup {
     options.configureKeys?.(this, config)
   }
 
+  /** The stable offset. Readers get the records below it. */
   get highWatermark(): number {
+    return this.#machine.stableOffset
+  }
+
+  /** The offset that the next record gets. */
+  get logEnd(): number {
     return this.#machine.nextOffset
+  }
+
+  /** From this offset on, transactions have left no gaps. */
+  get transactionGapsBelow(): number {
+    return this.#machine.transactions.gapsBelow
+  }
+
+  get stretches(): readonly Stretch[] {
+    return this.#machine.stretches.upTo(this.logEnd, this.#machine.lastAppendedAtMs)
   }
 
   /** The first readable offset. Older records may still be on disk. */
@@ -197,13 +217,13 @@ export class Partition implements HostedGroup {
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
     this.appends.enter()
     try {
-      if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result, this.#self)
+      if (acks === 'majority') return this.#receiptOf((await this.replica.propose(proposal)).result)
       const { clock } = this.#shared.host.loop
       const deadlineMs = clock.nowMs() + timeoutMs
       this.#allInSyncAcks.reserve()
       try {
         const { result, slot: at } = await this.replica.propose(proposal)
-        const outcome = outcomeOf(result, this.#self)
+        const outcome = this.#receiptOf(result)
         const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
         this.#checkAllAcks()
         await isOnAll
@@ -216,29 +236,58 @@ export class Partition implements HostedGroup {
     }
   }
 
+  #receiptOf(result: AppliedBatch): AppendReceipt {
+    const receipt = outcomeOf(result, this.#self)
+    return (receipt.baseOffset ?? 0) < this.#machine.transactions.firstOpenOffset
+      ? receipt
+      : { ...receipt, isHeldBack: true }
+  }
+
+  /** A topic that refuses transactions gets no gap from one that only named it. */
+  async applyMarker(marker: Marker, timeoutMs: number): Promise<void> {
+    const body = encodeMarker({ ...marker, takesOffset: marker.takesOffset && this.#config.transactions })
+    await this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 1, body, timeoutMs })
+  }
+
+  openTransactions(): Iterable<TransactionRef> {
+    return this.#machine.transactions.open()
+  }
+
+  kafkaProducers(): readonly KafkaProducer[] {
+    return this.#machine.kafkaProducers()
+  }
+
   /** Whether the applied state would keep the batch out of the log because of its idempotency fields. */
   isRepeated(body: Uint8Array): boolean {
     return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
   }
 
   /**
-   * Reads committed batches from the one with the first record at or after `fromOffset`. At the end of the log, it waits up to `waitMs`.
+   * Reads committed batches from the one with the first record at or after `fromOffset`. At the high watermark, it waits up to
+   * `waitMs`. It leaves out markers and aborted records, so no code above it needs to know of transactions.
    * Errors: 'offset-trimmed', 'replica-behind', those of the store, and the one with which the partition stopped.
    */
   async read(bounds: ReadBounds): Promise<ReadResult> {
     const from = bounds.fromOffset
     this.#records.check(from)
     this.#batches.expectReads()
-    if (from >= this.highWatermark && bounds.waitMs > 0)
-      await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
+    const { isUncommitted } = bounds
+    if (from >= readableEnd(this, isUncommitted) && bounds.waitMs > 0) {
+      const readers =
+        isUncommitted === true ? (this.#uncommittedReaders ??= new WaitingReaders(-1)) : this.#readers
+      await readers.wait(bounds, this.#shared.host.loop.clock)
+    }
     if (this.#stopError !== undefined) throw this.#stopError
     // A live reader gets the batch that was just applied, without another wait.
-    const inMemory = from >= this.highWatermark ? [] : this.#batches.inMemory(from, bounds)
     const { batches, nextOffset }: Found =
-      inMemory === undefined
-        ? await this.#records.find(from, bounds)
-        : { batches: inMemory, nextOffset: inMemory.at(-1)?.endOffset ?? from }
-    const read = { batches, nextOffset, logStart: this.logStart, highWatermark: this.highWatermark }
+      from >= readableEnd(this, isUncommitted)
+        ? { batches: [], nextOffset: from }
+        : (this.#records.shownInMemory(from, bounds) ?? (await this.#records.findShown(from, bounds)))
+    const { logStart, highWatermark, logEnd } = this
+    const read: ReadResult =
+      logEnd === highWatermark
+        ? { batches, nextOffset, logStart, highWatermark }
+        : { batches, nextOffset, logStart, highWatermark, logEnd }
     return this.isCurrent ? read : { ...read, isPartial: true }
   }
 
@@ -247,9 +296,9 @@ export class Partition implements HostedGroup {
     this.#records.check(offset)
   }
 
-  /** See `CommittedRecords.offsetAt`. */
-  offsetAt(timeMs: number): Promise<number> {
-    return this.#records.offsetAt(timeMs)
+  /** See `CommittedRecords.offsetAt`. The result may lie beyond the high watermark. */
+  async offsetAt(timeMs: number): Promise<number> {
+    return Math.max(await this.#records.offsetAt(timeMs), this.logStart)
   }
 
   /** See `CommittedRecords.locations`. */
@@ -263,16 +312,19 @@ export class Partition implements HostedGroup {
   }
 
   /**
-   * Leader only. Hides records below `beforeOffset`, rounded down to the start of an append, and returns the new log start.
+   * Leader only. Hides records below `beforeOffset`, and returns the new log start. Unless it `isExact`, which needs
+   * feature level 3, it rounds down to the start of an append.
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
-  async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
+  async trim(beforeOffset: number, timeoutMs: number, isExact = false): Promise<number> {
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
-    const bounds = { recordsMax: 1, bytesMax: 1 }
-    const isInside = beforeOffset > this.#records.appendedFrom && beforeOffset < this.highWatermark
-    const [holding] = isInside ? (await this.#records.find(beforeOffset, bounds)).batches : []
-    await this.#trimming.hide(Math.min(beforeOffset, holding?.baseOffset ?? Infinity), timeoutMs)
+    const start = await this.#records.appendStartOf(beforeOffset)
+    await this.#trimming.hide(start, timeoutMs)
+    if (isExact && start < beforeOffset) {
+      const body = encodeStep({ kind: 'hide', beforeOffset })
+      await this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
+    }
     return this.logStart
   }
 
@@ -281,7 +333,8 @@ export class Partition implements HostedGroup {
     this.replica.stop(error)
     this.#lateCheckpoints.stop()
     this.keys?.stop()
-    this.#waiters.wakeThrough(Infinity)
+    this.#readers.reached(Infinity)
+    this.#uncommittedReaders?.reached(Infinity)
     this.#allInSyncAcks.giveUp()
     this.#records.stop(error)
   }
@@ -302,6 +355,8 @@ export class Partition implements HostedGroup {
 
   #applied(entry: Entry, result: AppliedBatch): void {
     this.keys?.applied(entry, result)
+    if (result.kind === 'marked' && result.baseOffset !== undefined)
+      this.#batches.add(entry, result.baseOffset)
     if (result.kind !== 'appended') return
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     this.#batches.add(entry, result.baseOffset)
@@ -314,10 +369,8 @@ export class Partition implements HostedGroup {
     this.#trimming.turnEnded()
     this.#lateCheckpoints.turnEnded()
     this.#compactor.turnEnded()
-    const highWatermark = this.highWatermark
-    if (highWatermark === this.#notifiedHighWatermark) return
-    this.#notifiedHighWatermark = highWatermark
-    this.#waiters.wakeThrough(highWatermark - 1)
+    this.#readers.reached(this.highWatermark)
+    this.#uncommittedReaders?.reached(this.logEnd)
   }
 
   /** Appends do not wait for a voter that has left the in-sync set. */
@@ -336,11 +389,4 @@ function tuningOf(config: TopicConfig): PaxosTuning {
     maxLagSlots: config.maxLagSlots,
     minInSync: config.minInSync ?? undefined,
   }
-}
-
-function tooManyReaders(): SynodError {
-  return new SynodError('overloaded', `${READERS_MAX} readers are already waiting for this partition.`, {
-    hint: 'Read from another broker, or without waiting.',
-    retryAfterMs: 1_000,
-  })
 }

@@ -21,6 +21,8 @@ export interface RetainedExtent {
   readonly tableBytes: number
   /** The bytes of the log that are copies from rounds of compaction. They do not count as retained here, so no trim takes too much. */
   readonly copiedBytes?: number
+  /** Retention waits at this offset, because an open transaction has kept the later records from all readers. */
+  readonly stableOffset?: number
 }
 
 /** Either propose a TRIM entry, which marks a checkpoint and may trim, or wait until `againAtMs`. */
@@ -43,16 +45,19 @@ export function nextRetentionStep(
   reached: () => number,
 ): RetentionStep {
   const bounds = boundsOf(rules, extent)
-  const base = newestToDrop(bounds, extent, nowMs)
+  const due = newestToDrop(bounds, extent, nowMs)
+  const lastOffset = Math.min(due?.offset ?? -1, extent.stableOffset ?? Infinity)
+  const base =
+    due?.offset === lastOffset ? due : extent.checkpoints.findLast(({ offset }) => offset <= lastOffset)
   // A replica without this checkpoint keeps its log longer, but `beforeOffset` hides the same records there.
   if (base !== undefined && base.slot - 1 <= reached())
     return { kind: 'trim', trim: { upTo: base.slot - 1, beforeOffset: base.offset } }
   if (isMarkDue(bounds, extent, nowMs)) return { kind: 'trim', trim: ONLY_MARK }
-  return { kind: 'rest', againAtMs: base === undefined ? nextTimeMs(bounds, extent) : nowMs + BLOCKED_MS }
+  return { kind: 'rest', againAtMs: due === undefined ? nextTimeMs(bounds, extent) : nowMs + BLOCKED_MS }
 }
 
 const ONLY_MARK: Trim = { upTo: 0, beforeOffset: 0 }
-/** The retry delay while an in-sync follower lacks a slot that is to be trimmed. */
+/** The retry delay while an in-sync follower lacks a slot that is to be trimmed, or a transaction there is open. */
 const BLOCKED_MS = 1_000
 
 /**

@@ -22,6 +22,7 @@ const RETRY_MS = 1_000
 /** Estimated row sizes. They affect only the distance between checkpoints. */
 const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
+const ABORTED_BYTES = 40
 
 /** Searches the index. Each result is the offset of the first record that stays. */
 interface Search {
@@ -186,7 +187,7 @@ export class Trimming {
     const isExact = this.#isExact
     const cutAtMs = this.#cutAtMs
     void this.#run(async () => {
-      const beforeOffset = await find()
+      const beforeOffset = Math.min(await find(), this.#machine.stableOffset)
       // A change of the settings replaces both objects. The offset may then be beyond the new retention.
       if (isExact !== this.#isExact) return
       if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
@@ -197,13 +198,16 @@ export class Trimming {
 
   #extent(): RetainedExtent {
     const { paxos, logBytes } = this.#replica
-    const { nextOffset, shownFrom, producerCount, keyCount, rounds } = this.#machine
+    const { nextOffset, shownFrom, producerCount, keyCount, rounds, transactions, stableOffset } =
+      this.#machine
     return {
       logStart: paxos.logStart,
       checkpoints: paxos.checkpoints,
       end: { offset: nextOffset, logBytes },
       shownFrom,
-      tableBytes: producerCount * PRODUCER_BYTES + keyCount * KEY_BYTES,
+      tableBytes:
+        producerCount * PRODUCER_BYTES + keyCount * KEY_BYTES + transactions.abortedCount * ABORTED_BYTES,
+      stableOffset,
       copiedBytes: rounds.copiedBytes(shownFrom),
     }
   }

@@ -7,6 +7,7 @@ import { selectedKeys } from '../port/selection.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { KeyOffsets } from './key-offsets.ts'
 import { RecordScan, type ScanRequest, type ScanTools } from './scan.ts'
+import { TimestampSearch, type TimestampPosition } from './timestamp-search.ts'
 
 /** The size of each plain read. */
 export const SCAN_STEP = { recordsMax: 10_000, bytesMax: 256 * 1024 }
@@ -14,6 +15,7 @@ export const SCAN_STEP = { recordsMax: 10_000, bytesMax: 256 * 1024 }
 const FIRST_WIDTH = 16
 /** Offsets in one request to the index. */
 const CANDIDATES = { min: 16, max: 256 }
+const LAST_BYTES_MAX = 1024 * 1024
 const OWN_WORK: Holder = { group: 'scans', caller: '', isAdmin: false }
 
 /** Runs the scans of this broker's replicas. It builds on their plain read, and never waits for new records. */
@@ -33,10 +35,35 @@ export class Scanner {
     this.#index = index
   }
 
+  /** See `LogPosition`. Errors: as `scan`. */
+  findTimestamp(partition: Partition, position: TimestampPosition, holder = OWN_WORK): Promise<number> {
+    return new TimestampSearch(partition, position, { ...this.#tools, queue: this.queue, holder }).run()
+  }
+
+  /** The start of the last records. A transaction leaves gaps, which count as records only beyond the bounds of one scan. */
+  async findLast(partition: Partition, count: number, holder?: Holder): Promise<number> {
+    const { highWatermark: fromOffset, transactionGapsBelow, logStart } = partition
+    const dense = Math.max(logStart, fromOffset - count)
+    if (transactionGapsBelow <= dense || dense === logStart || count === 0) return dense
+    const limits = { recordsMax: count, bytesMax: Infinity, scanBytesMax: LAST_BYTES_MAX }
+    const read = await this.scan(partition, {
+      fromOffset,
+      ...limits,
+      isBackward: true,
+      signal: undefined,
+      holder,
+    })
+    const missing = read.batches.reduce((left, { recordCount }) => left - recordCount, count)
+    return Math.max(read.logStart, read.nextOffset - missing)
+  }
+
   /** Errors: 'overloaded', and those of `Partition.read`. */
   scan(partition: Partition, request: ScanRequest): Promise<ReadResult> {
     return this.queue.run(request.holder ?? OWN_WORK, async () => {
       const { highWatermark, isCurrent } = partition
+      // A reader may stand behind an open transaction. Going back, it passes over that like a gap.
+      if (request.isBackward === true && request.fromOffset > highWatermark)
+        request = { ...request, fromOffset: highWatermark }
       const scan = new RecordScan(request, this.#tools)
       const walk = new Walk(scan, partition, request, this.#index)
       await (scan.isBackward ? walk.backward() : walk.forward(highWatermark))

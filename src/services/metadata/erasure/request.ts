@@ -45,7 +45,7 @@ export async function requestErasure(
     const next = topic.partitions.slice(partitions.length, partitions.length + LOOKUPS_AT_ONCE)
     const found = next.map(async ({ partition, group }) => ({
       group,
-      beforeOffset: await log.resolve(topic, partition, { kind: 'latest' }, { consistency: 'linearizable' }),
+      beforeOffset: await log.resolve(topic, partition, { kind: 'end' }, { consistency: 'linearizable' }),
     }))
     partitions.push(...(await Promise.all(found)))
   }

@@ -45,6 +45,9 @@ export function settingsAt<Config extends ChangeOf<TopicConfig>>(level: number, 
       requireLevel(level, setting.level, `The setting ${name}`)
     if (typeof value === 'string')
       requireLevel(level, setting.wordLevels?.[value] ?? 1, `The value '${value}' of ${name}`)
+    const { formerMax } = setting
+    if (typeof value === 'number' && formerMax !== undefined && value > formerMax.value)
+      requireLevel(level, formerMax.raisedAtLevel, `A ${name} above ${formerMax.value}`)
     return setting.level <= level ? value : undefined
   })
 }

@@ -98,6 +98,10 @@ export class WatchedLog implements Log {
     return this.#ports.log.resolve(...call)
   }
 
+  producers(...call: Parameters<Log['producers']>): ReturnType<Log['producers']> {
+    return this.#ports.log.producers(...call)
+  }
+
   leaderOf(topic: Topic, partition: number): BrokerId | undefined {
     return this.leaders.has(partition)
       ? this.leaders.get(partition)

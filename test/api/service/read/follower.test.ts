@@ -276,6 +276,7 @@ test('does not spin when reads come back empty without having waited', async (t)
   const log: Log = {
     append: (request) => ports.log.append(request),
     leaderOf: () => undefined,
+    producers: () => Promise.resolve([]),
     resolve: (topic, partition, position) => ports.log.resolve(topic, partition, position),
     read: (_request: ReadRequest) => {
       readCount++

@@ -1,0 +1,150 @@
+import { fromBytes, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
+import { Table } from '../../../replication/replica/table.ts'
+import type { Row } from '../../../replication/storage/log-store.ts'
+import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
+import type { Marker, TransactionRef } from '../port/transaction.ts'
+import { RisingOffset } from './rising-offset.ts'
+import { firstIndex } from './rounds.ts'
+
+/** At `round`, the leader rewrites the log without the aborted records. At `max`, no transaction can begin until that is done. */
+export const ABORTED_COUNT = { round: 100_000, max: 200_000 } as const
+
+/** From the first record of a transaction up to the offset after its last. Other producers' records may lie in between. */
+interface Span {
+  readonly first: number
+  readonly end: number
+}
+
+interface Aborted extends Span {
+  readonly producerId: number
+}
+
+// Tags and layouts are stored on disk: do not change them.
+const TAGS = { open: 8, ended: 9, aborted: 10, gaps: 11 }
+const SPAN = struct<Span>({ first: u64, end: u64 })
+const ABORTED = struct<Aborted>({ producerId: u64, first: u64, end: u64 })
+
+/** The part of a partition's state machine that knows which records are undecided or aborted (../DESIGN.md#transactions). */
+export class PartitionTransactions {
+  readonly #participation = new Participation<Span>({
+    tags: TAGS,
+    held: SPAN,
+    finish: (transaction, isCommit) => this.finish(transaction, isCommit),
+  })
+  readonly #aborted = new Table<number, Aborted>({
+    tag: TAGS.aborted,
+    keyBytes: (first) => toBytes(u64, first),
+    encode: (aborted) => toBytes(ABORTED, aborted),
+    decode({ value }) {
+      const aborted = fromBytes(ABORTED, value!)
+      return [aborted.first, aborted]
+    },
+    compare: (a, b) => a.first - b.first,
+  })
+  /** The same rows. Those of one producer do not overlap, and are in order. */
+  readonly #abortedByProducer = new Map<number, Aborted[]>()
+  readonly #gapsBelow = new RisingOffset(TAGS.gaps)
+  #firstOpenOffset = Infinity
+  #hasChanges = false
+
+  /** The first offset of the oldest open transaction, or Infinity. */
+  get firstOpenOffset(): number {
+    return this.#firstOpenOffset
+  }
+
+  /** From this offset on, there is neither a marker nor an aborted record. */
+  get gapsBelow(): number {
+    return this.#gapsBelow.value
+  }
+
+  get abortedCount(): number {
+    return this.#aborted.size
+  }
+
+  open(): Iterable<TransactionRef> {
+    return Array.from(this.#participation.open(), ({ producerId, serial }) => ({ producerId, serial }))
+  }
+
+  /** Where the producer's open transaction begins. */
+  firstOffsetOf(producerId: number): number | undefined {
+    return this.#participation.openOf(producerId)?.held.first
+  }
+
+  /** For a batch of this producer's transactions that is neither trimmed nor replaced by survivors. */
+  isAborted(producerId: number, offset: number): boolean {
+    const spans = this.#abortedByProducer.get(producerId) ?? []
+    return (spans[firstIndex(spans, ({ end }) => end > offset)]?.first ?? Infinity) <= offset
+  }
+
+  /** Undefined if the batch may be stored. */
+  refusal(transaction: TransactionRef): WriteRefusal | undefined {
+    const isNew = this.#participation.openOf(transaction.producerId)?.serial !== transaction.serial
+    const isFull = isNew && this.#aborted.size >= ABORTED_COUNT.max
+    return this.#participation.refusal(transaction) ?? (isFull ? 'too-many-transactions' : undefined)
+  }
+
+  /** A batch of the transaction has got the offsets from `first` up to `end`. */
+  write(transaction: TransactionRef, first: number, end: number): void {
+    this.#participation.write(transaction, (held) => ({ first: held?.first ?? first, end }))
+    this.#firstOpenOffset = Math.min(this.#firstOpenOffset, first)
+    this.#hasChanges = true
+  }
+
+  /** Returns whether the marker takes `offset`. */
+  mark(marker: Marker, offset: number): boolean {
+    const takesOffset = this.#participation.mark(marker) && marker.takesOffset
+    if (takesOffset) this.#gapsBelow.raise(offset + 1)
+    this.#hasChanges = true
+    return takesOffset
+  }
+
+  /** Only `Participation` calls this. */
+  finish({ producerId, held }: OpenTransaction<Span>, isCommit: boolean): void {
+    if (held.first === this.#firstOpenOffset) this.#findFirstOpen()
+    if (isCommit) return
+    const aborted = { producerId, ...held }
+    this.#aborted.set(aborted.first, aborted)
+    this.#index(aborted)
+    this.#gapsBelow.raise(held.end)
+  }
+
+  /** No reader gets the appended batches below this offset any more. */
+  forgetBelow(offset: number): void {
+    for (const [producerId, spans] of this.#abortedByProducer) {
+      const goneCount = firstIndex(spans, ({ end }) => end > offset)
+      for (const { first } of spans.splice(0, goneCount)) this.#aborted.delete(first)
+      if (spans.length === 0) this.#abortedByProducer.delete(producerId)
+      this.#hasChanges ||= goneCount > 0
+    }
+  }
+
+  takeRows(): Row[] {
+    if (!this.#hasChanges) return []
+    this.#hasChanges = false
+    return [...this.#participation.takeRows(), ...this.#aborted.takeRows(), ...this.#gapsBelow.takeRows()]
+  }
+
+  allRows(): Iterable<Row>[] {
+    return [...this.#participation.allRows(), this.#aborted.allRows(), this.#gapsBelow.allRows()]
+  }
+
+  restore(rows: readonly Row[]): void {
+    for (const part of [this.#participation, this.#aborted, this.#gapsBelow]) part.restore(rows)
+    this.#abortedByProducer.clear()
+    for (const aborted of this.#aborted.values()) this.#index(aborted)
+    this.#findFirstOpen()
+    this.#hasChanges = false
+  }
+
+  #index(aborted: Aborted): void {
+    const spans = this.#abortedByProducer.get(aborted.producerId)
+    if (spans === undefined) this.#abortedByProducer.set(aborted.producerId, [aborted])
+    else spans.push(aborted)
+  }
+
+  #findFirstOpen(): void {
+    this.#firstOpenOffset = Infinity
+    for (const { held } of this.#participation.open())
+      this.#firstOpenOffset = Math.min(this.#firstOpenOffset, held.first)
+  }
+}

@@ -1,0 +1,135 @@
+import { fromBytes, struct, toBytes, u64, type Layout } from '../../../base/codec/layout.ts'
+import { Table } from '../../../replication/replica/table.ts'
+import type { Row } from '../../../replication/storage/log-store.ts'
+
+export const STRETCHES_MAX = 1_024
+/** A search reads this much in one step anyway. */
+const STRETCH_BYTES_MIN = 256 * 1024
+/** The machine does not count the bytes of batches without timestamps. */
+const ASSUMED_RECORD_BYTES = 256
+
+/** Bounds for the timestamps of the records from offset `from` up to `end`. Some of these records may be gone. */
+export interface Stretch {
+  readonly from: number
+  readonly end: number
+  readonly bytes: number
+  readonly highestMs: number
+  /** No timestamp is further ahead of its record's append time. It is negative if all are behind. */
+  readonly leadMs: number
+}
+
+const scratch = Buffer.alloc(8)
+/** Timestamps can be negative, and their differences can exceed 2^53. */
+const DOUBLE: Layout<number> = {
+  write(to, value) {
+    scratch.writeDoubleBE(value)
+    to.u32(scratch.readUInt32BE(0))
+    to.u32(scratch.readUInt32BE(4))
+  },
+  read(from) {
+    scratch.writeUInt32BE(from.u32(), 0)
+    scratch.writeUInt32BE(from.u32(), 4)
+    return scratch.readDoubleBE()
+  },
+}
+// The tag and the layout are stored on disk: do not change them.
+const TAG = 12
+const STRETCH = struct<Stretch>({ from: u64, end: u64, bytes: u64, highestMs: DOUBLE, leadMs: DOUBLE })
+
+/**
+ * Tells a search where producers' timestamps can be (../DESIGN.md#timestamps). It learns only of batches that have any, so other
+ * appends pay nothing. It decides no outcome, so a broker of an older version may ignore its rows.
+ */
+export class Stretches {
+  readonly #table = new Table<number, Stretch>({
+    tag: TAG,
+    keyBytes: (from) => toBytes(u64, from),
+    encode: (stretch) => toBytes(STRETCH, stretch),
+    decode({ value }) {
+      const stretch = fromBytes(STRETCH, value!)
+      return [stretch.from, stretch]
+    },
+  })
+  /** In order, and without gaps. */
+  #list: Stretch[] = []
+
+  /** All stretches of a log that ends at `end`, and whose last append time is `lastMs`. */
+  upTo(end: number, lastMs: number): Stretch[] {
+    const rest = this.#untimed(end, lastMs)
+    return rest === undefined ? [...this.#list] : [...this.#list, rest]
+  }
+
+  /** Adds a batch with timestamps. `beforeMs` is the last append time before it. */
+  add(batch: Stretch, beforeMs: number): void {
+    const skipped = this.#untimed(batch.from, beforeMs)
+    if (skipped !== undefined) this.#push(skipped)
+    this.#push(batch)
+  }
+
+  /** A marker has no timestamp. As part of the next `add`, it would count as a record that has its append time. */
+  passOver(offset: number): void {
+    const last = this.#list.at(-1)
+    if (last?.end === offset) this.#put(this.#list.length - 1, { ...last, end: offset + 1 })
+  }
+
+  /** The last stretch stays, because it says where the records without timestamps begin. */
+  forgetBelow(offset: number): void {
+    while (this.#list.length > 1 && this.#list[0]!.end <= offset) this.#table.delete(this.#list.shift()!.from)
+  }
+
+  takeRows(): Row[] {
+    return this.#table.takeRows()
+  }
+
+  allRows(): Iterable<Row> {
+    return this.#table.allRows()
+  }
+
+  restore(rows: readonly Row[]): void {
+    this.#table.restore(rows)
+    this.#list = [...this.#table.values()].sort((a, b) => a.from - b.from)
+  }
+
+  /** The records after the last stretch have their append times as timestamps. */
+  #untimed(end: number, lastMs: number): Stretch | undefined {
+    const from = this.#list.at(-1)?.end ?? 0
+    if (from >= end) return undefined
+    return { from, end, bytes: (end - from) * ASSUMED_RECORD_BYTES, highestMs: lastMs, leadMs: 0 }
+  }
+
+  #push(stretch: Stretch): void {
+    const list = this.#list
+    const last = list.at(-1)
+    if (last !== undefined && last.bytes < STRETCH_BYTES_MIN)
+      return this.#put(list.length - 1, joined(last, stretch))
+    this.#put(list.length, stretch)
+    if (list.length > STRETCHES_MAX) this.#joinSmallestPair()
+  }
+
+  #joinSmallestPair(): void {
+    const list = this.#list
+    let [first, least] = [0, Infinity]
+    for (let index = 0; index + 1 < list.length; index++) {
+      const bytes = list[index]!.bytes + list[index + 1]!.bytes
+      if (bytes < least) [first, least] = [index, bytes]
+    }
+    const [second] = list.splice(first + 1, 1)
+    this.#table.delete(second!.from)
+    this.#put(first, joined(list[first]!, second!))
+  }
+
+  #put(index: number, stretch: Stretch): void {
+    this.#list[index] = stretch
+    this.#table.set(stretch.from, stretch)
+  }
+}
+
+function joined(first: Stretch, second: Stretch): Stretch {
+  return {
+    from: first.from,
+    end: second.end,
+    bytes: first.bytes + second.bytes,
+    highestMs: Math.max(first.highestMs, second.highestMs),
+    leadMs: Math.max(first.leadMs, second.leadMs),
+  }
+}
