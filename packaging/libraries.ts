@@ -36,7 +36,7 @@ export function bundledLibraries(): Library[] {
 
 function npmLibrary(folder: string): Library {
   const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Library
-  if (!PERMISSIVE.includes(license))
+  if (!license.split(' AND ').every((part) => PERMISSIVE.includes(part)))
     throw new PackagingError(
       `${name} has the licence ${license}. Replace it, or allow it in packaging/libraries.ts.`,
     )
@@ -73,7 +73,7 @@ export function billOfMaterials(libraries: readonly Library[]): object {
       name,
       version,
       purl,
-      licenses: [{ license: { id: license } }],
+      licenses: license.split(' AND ').map((id) => ({ license: { id } })),
     })),
   }
 }

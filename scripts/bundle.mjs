@@ -1,7 +1,7 @@
 // Puts the command and the broker, with the libraries that they use, into one folder that needs only Node: dist/synod. A broker is
 // ready in half the time when it does not look for 500 modules. Tests of single modules run what tsc compiles. Tests of processes
 // run this folder, and the packages contain it.
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
 import { bundleConsole } from '../console/bundle.mjs'
 
@@ -23,6 +23,10 @@ const nativeLibraries = {
     const folderOf = (name) => `require('node:url').fileURLToPath(new URL('native/${name}', bundleUrl))`
     bundler.onLoad({ filter: /bufferutil[\\/]index\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replace('__dirname', folderOf('bufferutil')),
+    }))
+    // On another platform this throws, and the broker computes the checksums in JavaScript.
+    bundler.onLoad({ filter: /@node-rs[\\/]crc32[\\/]index\.js$/ }, () => ({
+      contents: `module.exports = require(${folderOf('crc32')} + '/' + process.platform + '-' + process.arch + '.node')`,
     }))
     bundler.onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({
       contents: `try {
@@ -81,4 +85,14 @@ for (const [name, platforms] of Object.entries(NATIVE)) {
     if (existsSync(from)) cpSync(from, `${OUT}/native/${name}/${folder}`, { recursive: true })
   }
 }
+// npm installs this library only for the platform that builds.
+const crc32 = existsSync('node_modules/@node-rs')
+  ? readdirSync('node_modules/@node-rs', { recursive: true })
+  : []
+const crc32Binary = crc32.find((file) => /crc32\.[\w-]+\.node$/.test(file))
+if (crc32Binary !== undefined)
+  cpSync(
+    `node_modules/@node-rs/${crc32Binary}`,
+    `${OUT}/native/crc32/${process.platform}-${process.arch}.node`,
+  )
 cpSync('openapi/openapi.yaml', `${OUT}/openapi.yaml`)

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { hasKeyIndex, isCompacted, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
+import { hasKeyIndex, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
@@ -22,7 +22,8 @@ function groupOf(name: SettingName): (typeof GROUPS)[number] | undefined {
   if (name === 'kafkaSettings') return undefined
   if (settingOf(name).isFixed) return 'Fixed at creation'
   if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
-  if (['keyIndex', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name)) return 'Keys'
+  if (['keyIndex', 'keyPlacement', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name))
+    return 'Keys'
   return ['maxLagMs', 'maxLagSlots', 'minInSync'].includes(name) ? 'Replication' : 'Writes'
 }
 
@@ -40,7 +41,7 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
     </Button>
   )
   const settingRow = (name: SettingName) => {
-    const isImplied = name === 'keyIndex' && isCompacted(topic.config)
+    const isImplied = name === 'keyIndex' && hasKeyIndex({ ...topic.config, keyIndex: false })
     return (
       <SettingRow
         name={name}

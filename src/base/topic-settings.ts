@@ -146,7 +146,15 @@ export const TOPIC_SETTINGS = {
     kind: 'flag',
     level: 3,
     default: false,
-    doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.',
+    doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.',
+  },
+  // Kafka's clients choose the partitions themselves, each in its own way.
+  keyPlacement: {
+    kind: 'word',
+    level: 3,
+    default: 'checked',
+    words: ['checked', 'free'],
+    doc: 'With `free`, a compacted topic accepts any key in any partition, and so has no key index.',
   },
   // src/api/kafka/admin reads and writes it. Like every setting it is a single value, so that `===` compares it.
   kafkaSettings: {
@@ -172,8 +180,8 @@ export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean 
   return cleanup === 'compact' || cleanup === 'compact-delete'
 }
 
-export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex'>): boolean {
-  return config.keyIndex || isCompacted(config)
+export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | 'keyPlacement'>): boolean {
+  return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
 }
 
 export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)

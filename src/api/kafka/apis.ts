@@ -3,6 +3,7 @@ import { apiVersions } from './cluster/api-versions.ts'
 import { METADATA_APIS } from './cluster/metadata.ts'
 import type { KafkaApi } from './handler.ts'
 import { TRANSACTION_APIS } from './transactions/transaction-apis.ts'
+import { RECORD_APIS } from './records/record-apis.ts'
 
 /** Every API that a broker serves. */
 // oxfmt-ignore
@@ -11,4 +12,5 @@ export const KAFKA_APIS: readonly KafkaApi[] = [
   ...METADATA_APIS,
   ...ADMIN_APIS,
   ...TRANSACTION_APIS,
+  ...RECORD_APIS,
 ]

@@ -101,6 +101,15 @@ export class Administration {
     })
   }
 
+  /** Resolves with the new start of the log. */
+  trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    const path = `/v1/topics/${topic.name}/partitions/${partition}/trim`
+    return this.#run({ ...ofTopic('trimPartition', topic.name), path }, (_by, note) => {
+      note({ beforeOffset })
+      return this.#caller.ports.topics.trim(topic, partition, beforeOffset)
+    })
+  }
+
   moveLeader(topic: Topic, partition: number, broker: BrokerId): Promise<void> {
     const path = `/v1/topics/${topic.name}/partitions/${partition}/leader`
     return this.#run({ operationId: 'moveLeader', path, need: OPERATE }, (_by, note) => {

@@ -15,6 +15,8 @@ import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 const STRANGERS_PER_ITERATION = 4
 /** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
 const REQUESTS_PER_ITERATION = 16
+/** Of batches that come in a protocol's own format. A few milliseconds of work. */
+const UNPACKED_BYTES_PER_ITERATION = 1024 * 1024
 
 /** The state that all callers of one broker share, whatever their protocol. Each `Caller` refers to it. */
 export class ApiService {
@@ -33,6 +35,7 @@ export class ApiService {
   readonly waits = new Set<Pick<AbortController, 'abort'>>()
   readonly strangerTurns = new FairScheduler(STRANGERS_PER_ITERATION)
   readonly requestTurns = new FairScheduler(REQUESTS_PER_ITERATION)
+  readonly unpackTurns = new FairScheduler(UNPACKED_BYTES_PER_ITERATION)
   readonly #closing = new AbortController()
 
   constructor(ports: Ports, options: ServiceOptions) {

@@ -5,6 +5,19 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
+/** Copies `count` bytes, and returns the position after the copy. A loop is faster for a few, because `set` needs a new view. */
+export function copyBytes(
+  source: Uint8Array,
+  from: number,
+  count: number,
+  into: Uint8Array,
+  to: number,
+): number {
+  if (count > 48) into.set(new Uint8Array(source.buffer, source.byteOffset + from, count), to)
+  else for (let index = 0; index < count; index++) into[to + index] = source[from + index]!
+  return to + count
+}
+
 // Big-endian numbers. Like Buffer's methods, these throw a RangeError for a value or position that does not fit, and
 // the writers return the position after the number. Buffer's methods make up to seven nested calls for those checks.
 

@@ -19,7 +19,7 @@ export interface ImportedRecord {
 
 export interface ImportPlacement {
   readonly partitionCount: number
-  readonly config: Pick<TopicConfig, 'partitioner' | 'cleanup' | 'keyIndex'>
+  readonly config: Pick<TopicConfig, 'partitioner' | 'cleanup' | 'keyIndex' | 'keyPlacement'>
   /** Whether to ignore the partitions in the file. */
   readonly isRepartitioned: boolean
   /** How many lines without a key have been placed. */

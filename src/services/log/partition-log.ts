@@ -21,6 +21,7 @@ import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
 import { encodeBatch } from './records/record-batch.ts'
+import { encodeSpans } from './records/span-codec.ts'
 import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { Call } from '../../replication/routing/call.ts'
 import type { CallSource, Router } from '../../replication/routing/router.ts'
@@ -86,7 +87,10 @@ export class PartitionLog implements Log {
     }
     if (transaction !== undefined && !topic.config.transactions)
       throw new SynodError('transactions-disabled', `Topic '${topic.name}' takes no part in transactions.`)
-    const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset, transaction })
+    const batch =
+      'fields' in records
+        ? encodeSpans({ appendedAtMs: 0, idempotency, expectedOffset, transaction }, records)
+        : encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset, transaction })
     const timeoutMs = this.#produceTimeoutMs
     const other = callOf?.(batch, timeoutMs)
     const call: Call<unknown, AppendReceipt> = other?.[0] ?? this.#calls.append
@@ -103,7 +107,7 @@ export class PartitionLog implements Log {
       const receipt = await this.#router.atLeader(placement, call, request, timeoutMs, {
         holder,
       })
-      if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
+      if (!receipt.duplicate) this.#traffic.stored(topic.name, receipt.recordCount, batch.length)
       return receipt
     } catch (error) {
       throw this.#explained(error, topic, placement)

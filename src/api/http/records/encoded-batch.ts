@@ -2,6 +2,7 @@ import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { batchLines } from './record-json.ts'
 import type { Chunk, OffsetRange } from '../../service/read/chunk.ts'
+import { ENCODING_BUDGET } from '../../service/read/encoding-budget.ts'
 
 /** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
 export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
@@ -11,38 +12,6 @@ export interface EncodedBatch {
   readonly bytes: Buffer
   readonly starts: Uint32Array
 }
-
-/** The budget for cached encodings. It is separate, because an encoding can be several times larger than its batch. */
-export const KEPT_BYTES_MAX = 16 * 1024 * 1024
-
-/** Evicts the oldest encodings when the budget is exceeded. */
-class EncodingBudget {
-  #kept: { readonly byteLength: number; readonly forget: () => void }[] = []
-  #head = 0
-  #bytes = 0
-
-  /** `forget` evicts the encoding. It must not reference the batch, or the batch could not be garbage collected. */
-  keep(byteLength: number, forget: () => void): void {
-    this.#kept.push({ byteLength, forget })
-    this.#bytes += byteLength
-    while (this.#bytes > KEPT_BYTES_MAX && this.#head < this.#kept.length) this.#forgetOldest()
-    if (this.#head > 1_024 && this.#head * 2 > this.#kept.length) {
-      this.#kept.splice(0, this.#head)
-      this.#head = 0
-    }
-  }
-
-  #forgetOldest(): void {
-    const oldest = this.#kept[this.#head]
-    invariant(oldest !== undefined, 'A cache over its budget is not empty.')
-    this.#kept[this.#head++] = FORGOTTEN
-    this.#bytes -= oldest.byteLength
-    oldest.forget()
-  }
-}
-
-const FORGOTTEN = { byteLength: 0, forget: () => undefined }
-const kept = new EncodingBudget()
 
 /**
  * An encoding lives no longer than its batch. Readers at the tail hold the same batch object, so 100 subscribers cost
@@ -70,7 +39,7 @@ export function encodedOnce(
     )
     forms.set(form, encoded)
     const keptForms = forms
-    kept.keep(encoded.bytes.length + encoded.starts.byteLength, () => keptForms.delete(form))
+    ENCODING_BUDGET.keep(encoded.bytes.length + encoded.starts.byteLength, () => keptForms.delete(form))
   }
   return encoded
 }
@@ -152,7 +121,7 @@ export function cachedEncoding(
   forms.set(form, latest)
   const keptForms = forms
   const byteLength = latest.pieces.reduce((sum, piece) => sum + piece.length, 0)
-  kept.keep(byteLength, () => {
+  ENCODING_BUDGET.keep(byteLength, () => {
     if (keptForms.get(form) === latest) keptForms.delete(form)
   })
   return latest.pieces

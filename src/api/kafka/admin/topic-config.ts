@@ -6,7 +6,7 @@ import { BATCH_OVERHEAD_BYTES, TOPIC_CONFIGS, type TopicShape } from './topic-co
 // Translates between Kafka's settings of a topic and Synod's (DESIGN.md#settings).
 
 /** The settings of a topic that a Kafka client creates, so that HTTP sends a key where Kafka's Java client does. */
-export const KAFKA_TOPIC: Partial<TopicConfig> = { partitioner: 'murmur2' }
+export const KAFKA_TOPIC: Partial<TopicConfig> = { partitioner: 'murmur2', keyPlacement: 'free' }
 
 interface ProduceRules {
   /** The largest batch, as the client sent it. */

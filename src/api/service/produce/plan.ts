@@ -186,7 +186,7 @@ export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, in
   if (draft.key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
 }
 
-function keyRequired({ name }: Topic, index: number | undefined): SynodError {
+export function keyRequired({ name }: Topic, index: number | undefined): SynodError {
   const pointer = index === undefined ? '' : ` /records/${index}`
   return new SynodError(
     'key-required',
@@ -197,7 +197,7 @@ function keyRequired({ name }: Topic, index: number | undefined): SynodError {
   )
 }
 
-function recordTooLarge(byteCount: number, bytesMax: number, index: number | undefined): SynodError {
+export function recordTooLarge(byteCount: number, bytesMax: number, index: number | undefined): SynodError {
   const pointer = index === undefined ? '' : ` /records/${index}`
   return new SynodError('record-too-large', `The record${pointer} has ${byteCount} bytes.`, {
     hint: `A record of this topic has at most ${bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,

@@ -11,7 +11,7 @@ import { allowsGaps, type AppendOptions, type AppendPlan, type PlanPart } from '
 import { isHeaderText } from './record-limits.ts'
 
 /** How long the service waits beyond the log's own timeout. */
-const DEADLINE_GRACE_MS = 1_000
+export const DEADLINE_GRACE_MS = 1_000
 
 /** What became of one part of a plan. Without a receipt, the error says whether the records may be stored anyway. */
 export type PartOutcome =
@@ -82,7 +82,9 @@ export function appendParts(
     const timeoutMs = limits.produceTimeoutMs + DEADLINE_GRACE_MS
     const startedAtMs = performance.now()
     const pending = service.appends.add(startedAtMs + timeoutMs, () =>
-      resolve(parts.map((part, index) => outcomes[index] ?? late(part, timeoutMs))),
+      resolve(
+        parts.map((part, index) => outcomes[index] ?? failed(part, lateAppend(part.partition, timeoutMs))),
+      ),
     )
     const settle = (index: number, outcome: PartOutcome): void => {
       limits.stages.append(performance.now() - startedAtMs)
@@ -138,9 +140,8 @@ function draftsAtLevel(
   })
 }
 
-function late(part: PlanPart, timeoutMs: number): PartOutcome {
-  const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`
-  return failed(part, new SynodError('outcome-unknown', detail))
+export function lateAppend(partition: number, timeoutMs: number): SynodError {
+  return new SynodError('outcome-unknown', `Partition ${partition} did not respond within ${timeoutMs} ms.`)
 }
 
 function failed(part: PlanPart, error: unknown): PartOutcome {

@@ -2,7 +2,7 @@ import { open, readdir, readFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { isGone } from '../folder.ts'
-import { crc32c } from './crc32c.ts'
+import { crc32c } from '../../../base/codec/crc32c.ts'
 
 const TABLE = /\.ldb$/
 const FOOTER_BYTES = 48

@@ -1,6 +1,7 @@
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, TextOrBytes } from './record.ts'
+import type { RecordSpans } from './record-spans.ts'
 import type { Selection } from './selection.ts'
 import type { TransactionRef } from './transaction.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -55,7 +56,8 @@ export interface Freshness {
 export interface AppendRequest {
   readonly topic: Topic
   readonly partition: number
-  readonly records: readonly RecordDraft[]
+  /** Spans need feature level 3. */
+  readonly records: readonly RecordDraft[] | RecordSpans
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined

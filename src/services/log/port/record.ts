@@ -1,3 +1,5 @@
+import type { RecordSpans } from './record-spans.ts'
+
 /** The kind of a value. It decides how readers receive the value. */
 export type RecordForm = 'json' | 'text' | 'bytes' | 'tombstone'
 
@@ -58,6 +60,8 @@ export interface CommittedBatch extends LogPlace {
   readonly idempotency: Idempotency | undefined
   /** Decoded on first use. */
   readonly records: readonly StoredRecord[]
+  /** The records with the indexes from `first` up to `end`. It decodes nothing else, and keeps nothing. */
+  spans(first: number, end: number): RecordSpans
   /** The index of the first record at or after the offset, or `recordCount` if there is none. */
   indexAt(offset: number): number
   offsetOf(index: number): number

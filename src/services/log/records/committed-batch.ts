@@ -1,5 +1,6 @@
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { invariant } from '../../../base/invariant.ts'
+import type { RecordSpans } from '../port/record-spans.ts'
 import type { CommittedBatch, Idempotency, LogPlace, StoredRecord } from '../port/record.ts'
 import {
   appendedAtOf,
@@ -12,7 +13,7 @@ import {
   SPARSE_ROW_BYTES,
   writeFixedHeader,
 } from './record-batch.ts'
-import { readStoredRecord, readUint53, writeInt53 } from './record-codec.ts'
+import { addSpan, readStoredRecord, readUint53, writeInt53 } from './record-codec.ts'
 
 /** The records of one append: consecutive offsets, and one time. */
 class DenseBatch implements CommittedBatch {
@@ -50,6 +51,14 @@ class DenseBatch implements CommittedBatch {
     const records = recordsBetween(this, 0, Infinity)
     this.#records = new WeakRef(records)
     return records
+  }
+
+  spans(first: number, end: number): RecordSpans {
+    const spans: RecordSpans = { bytes: this.body, timestamps: [], fields: [] }
+    eachRecord(this.body, peekBatch(this.body, true), (start, recordEnd, index) => {
+      if (index >= first && index < end) addSpan(spans, start, recordEnd)
+    })
+    return spans
   }
 
   indexAt(offset: number): number {

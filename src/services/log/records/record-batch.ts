@@ -111,7 +111,7 @@ export function encodeBatch(draft: BatchDraft): Buffer {
   return body
 }
 
-type BatchFields = Omit<BatchDraft, 'records'>
+export type BatchFields = Omit<BatchDraft, 'records'>
 
 /** Allocates a batch and writes its header. The caller fills the rest with the record lengths and the records. */
 export function startBatch(fields: BatchFields, recordCount: number, recordsBytes: number): Buffer {

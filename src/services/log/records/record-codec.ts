@@ -7,6 +7,7 @@ import {
   type StoredRecord,
   type TextOrBytes,
 } from '../port/record.ts'
+import { ABSENT, SPAN, type RecordSpans } from '../port/record-spans.ts'
 import { readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { hasJsonSyntax, OPEN_BRACE, OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { SynodError } from '../../../base/errors.ts'
@@ -45,7 +46,7 @@ const HAS_CONTENT_TYPE = 1 << 4
 const HAS_HEADERS = 1 << 5
 const WIDE = 1 << 6
 const FORM_UNKNOWN = 1 << 7
-const NULL_LENGTH = 0xffff_ffff
+export const NULL_LENGTH = 0xffff_ffff
 
 function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {
   throw new SynodError(code, detail, { hint })
@@ -163,6 +164,17 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   return at + record.value.length
 }
 
+/** The first byte of a record that comes as a span. */
+export function spanFlags(fields: readonly number[], span: number, timestampMs: number): number {
+  return (
+    WIDE |
+    (fields[span + SPAN.valueLength] === ABSENT ? TOMBSTONE : FORM_UNKNOWN) |
+    (Number.isNaN(timestampMs) ? 0 : HAS_TIMESTAMP) |
+    (fields[span + SPAN.keyLength] === ABSENT ? 0 : HAS_KEY) |
+    (fields[span + SPAN.headerCount] === 0 ? 0 : HAS_HEADERS)
+  )
+}
+
 /** Reads the fields of one record, with bounds checks. */
 class RecordReader {
   readonly #bytes: Buffer
@@ -256,6 +268,29 @@ export function checkRecordEncoding(
   }
   checkValueLength(flags, end - reader.at)
   return timestampMs
+}
+
+/** Adds the record that lies between `start` and `end` of the spans' bytes. Throws `MalformedBatchError`. */
+export function addSpan({ bytes, timestamps, fields }: RecordSpans, start: number, end: number): void {
+  const reader = new RecordReader(bytes, start, end)
+  const flags = reader.flags()
+  timestamps.push(flags & HAS_TIMESTAMP ? reader.timestamp() : NaN)
+  const keyLength = flags & HAS_KEY ? reader.keyLength() : ABSENT
+  const key = reader.take(Math.max(0, keyLength))
+  if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
+  const headerCount = flags & HAS_HEADERS ? reader.headerCount() : 0
+  const span = fields.length
+  fields.push(key, keyLength, end, ABSENT, headerCount)
+  for (let index = 0; index < headerCount; index++) {
+    const nameLength = reader.headerLength(NARROW_MAX.nameBytes)
+    fields.push(reader.take(nameLength), nameLength)
+    const length = reader.headerLength(NARROW_MAX.valueBytes)
+    if (length === NULL_LENGTH) fields.push(end, ABSENT)
+    else fields.push(reader.take(length), length)
+  }
+  if ((flags & FORM_MASK) === TOMBSTONE) return
+  fields[span + SPAN.value] = reader.at
+  fields[span + SPAN.valueLength] = end - reader.at
 }
 
 export function hasHeaders(bytes: Buffer, start: number): boolean {

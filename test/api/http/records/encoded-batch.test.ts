@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cachedEncoding, KEPT_BYTES_MAX, ndjsonOf } from '../../../../src/api/http/records/encoded-batch.ts'
+import { cachedEncoding, ndjsonOf } from '../../../../src/api/http/records/encoded-batch.ts'
+import { KEPT_BYTES_MAX } from '../../../../src/api/service/read/encoding-budget.ts'
 import { recordJson } from '../../../../src/api/http/records/record-json.ts'
 import type { CommittedBatch } from '../../../../src/services/log/port/record.ts'
 import { countedBatch, storedRecord } from '../support/batches.ts'

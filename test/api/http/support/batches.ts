@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../../../src/services/log/port/record.ts'
 
 /** A record with everything optional left out. */
@@ -42,6 +43,7 @@ export function denseSpan(baseOffset: number, recordCount: number, appendedAtMs 
     recordCount,
     appendedAtMs,
     idempotency: undefined,
+    spans: () => assert.fail('Only the Kafka port reads spans.'),
     indexAt: (offset: number) => Math.min(recordCount, Math.max(0, offset - baseOffset)),
     offsetOf: (index: number) => baseOffset + index,
     appendedAtMsOf: () => appendedAtMs,

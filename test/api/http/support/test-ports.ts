@@ -54,16 +54,19 @@ function copyOf<Port extends object>(port: Port): Port {
   return copy as Port
 }
 
+/** HTTP never appends spans. */
+type DraftAppend = Omit<AppendRequest, 'records'> & { readonly records: readonly RecordDraft[] }
+
 /** A broker's log, which notes the calls that it gets, and lets a test delay or fail them. */
 export class WatchedLog implements Log {
-  readonly appends: AppendRequest[] = []
+  readonly appends: DraftAppend[] = []
   readonly reads: ReadRequest[] = []
   /** The reads that may wait for records, and have not returned. */
   waitingCount = 0
   /** Overrides the leaders of partitions. */
   readonly leaders = new Map<number, BrokerId | undefined>()
   /** Throw here to reject the append, or return a promise to delay it. */
-  beforeAppend: (request: AppendRequest) => void | Promise<void> = () => undefined
+  beforeAppend: (request: DraftAppend) => void | Promise<void> = () => undefined
   beforeRead: (request: ReadRequest) => void | Promise<void> = () => undefined
   afterRead: (result: ReadResult, request: ReadRequest) => ReadResult = (result) => result
   readonly #ports: Ports
@@ -74,8 +77,8 @@ export class WatchedLog implements Log {
   }
 
   async append(request: AppendRequest) {
-    this.appends.push(request)
-    await this.beforeAppend(request)
+    this.appends.push(request as DraftAppend)
+    await this.beforeAppend(request as DraftAppend)
     return this.#ports.log.append(request)
   }
 

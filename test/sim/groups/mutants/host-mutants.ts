@@ -214,7 +214,9 @@ const MUTANTS: readonly GroupsMutant[] = [
       PartitionLog,
       'append',
       (append) => async (request) =>
-        request.records[0]!.headers.length > 0 ? ({} as never) : append(request),
+        !('fields' in request.records) && request.records[0]!.headers.length > 0
+          ? ({} as never)
+          : append(request),
     ),
   },
   {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { crc32c } from '../../../../src/replication/storage/leveldb/crc32c.ts'
+import { crc32c } from '../../../src/base/codec/crc32c.ts'
 
 test('sums as RFC 3720 says', () => {
   const sum = (bytes: Uint8Array): number => crc32c(bytes, 0, bytes.length)

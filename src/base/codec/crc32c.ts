@@ -4,7 +4,7 @@ const POLYNOMIAL = 0x82f63b78
 /** Eight concatenated tables of 256 entries, for the slicing-by-8 algorithm. */
 const TABLES = makeTables()
 
-/** CRC-32C of the bytes [from, end), as used by LevelDB. node:zlib offers only CRC-32. */
+/** CRC-32C of the bytes [from, end), as used by LevelDB and Kafka. node:zlib offers only CRC-32. */
 export function crc32c(bytes: Uint8Array, from: number, end: number): number {
   let sum = -1
   let at = from

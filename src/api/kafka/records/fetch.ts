@@ -1,0 +1,80 @@
+import { PartitionPoller, type PollResult } from '../../service/read/partition-poller.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
+import { gapFiller, kafkaBatches } from './batch-writer.ts'
+import { findPartitions } from './named-partitions.ts'
+
+const FETCH_IDS_FROM = 13
+/** The isolation level that is the default of most clients. */
+export const READ_UNCOMMITTED = 0
+
+/** Fetch sessions only save bytes of requests, so the response always names session 0, which declines one. */
+export const fetchRecords = kafkaApi('Fetch', {
+  scope: 'partition',
+  rate: 'readBytesPerSecond',
+  async handle(request, call) {
+    const { caller, connection, version } = call
+    // Such a request lists only the partitions that have changed.
+    if (request.sessionEpoch > 0) return { errorCode: KAFKA_ERROR.FETCH_SESSION_ID_NOT_FOUND }
+    const named = request.topics.map(({ topic, topicId, partitions }) => ({
+      name: topic,
+      topicId: version >= FETCH_IDS_FROM ? topicId : undefined,
+      entries: partitions,
+    }))
+    const found = await findPartitions(call, 'read', named, ({ partition }) => partition)
+    const all = found.flat()
+    const partitions = all.flatMap(({ topic, partition, entry }) =>
+      topic === undefined
+        ? []
+        : { topic, partition, fromOffset: entry.fetchOffset, bytesMax: entry.partitionMaxBytes },
+    )
+    const isUncommitted = request.isolationLevel === READ_UNCOMMITTED
+    const results = await connection.state(PartitionPoller).poll(caller, {
+      partitions,
+      bytesMax: request.maxBytes,
+      bytesMin: request.minBytes,
+      // As in Kafka, an error is reported at once.
+      waitMs: partitions.length < all.length || all.length === 0 ? 0 : request.maxWaitMs,
+      isUncommitted,
+      left: call.signal,
+      encode: kafkaBatches,
+    })
+    let position = 0
+    const responses = request.topics.map(({ topic, topicId }, index) => ({
+      topic,
+      topicId,
+      partitions: found[index]!.map(({ partition, failure }) =>
+        failure === undefined
+          ? fetched(call, results[position++]!, isUncommitted)
+          : notFetched(partition, failure),
+      ),
+    }))
+    return { responses }
+  },
+  reject: (request, failure) => ({
+    responses: request.topics.map(({ topic, topicId, partitions }) => ({
+      topic,
+      topicId,
+      partitions: partitions.map(({ partition }) => notFetched(partition, failure)),
+    })),
+  }),
+})
+
+function fetched(call: KafkaCall, result: PollResult, isUncommitted: boolean) {
+  const { wanted, bounds, parts, recordsEnd, nextOffset } = result
+  if (bounds === undefined) return notFetched(wanted.partition, call.failure(result.error))
+  call.caller.meter.pay('readBytesPerSecond', result.byteCount)
+  return {
+    partitionIndex: wanted.partition,
+    highWatermark: bounds.logEnd ?? bounds.highWatermark,
+    lastStableOffset: bounds.highWatermark,
+    logStartOffset: bounds.logStart,
+    // The log has left aborted records out, so the client has none to drop.
+    abortedTransactions: isUncommitted ? null : [],
+    records: nextOffset > recordsEnd ? [...parts, gapFiller(nextOffset - 1)] : parts,
+  }
+}
+
+function notFetched(partitionIndex: number, { errorCode }: KafkaFailure) {
+  return { partitionIndex, errorCode, highWatermark: -1, abortedTransactions: null, records: [] }
+}

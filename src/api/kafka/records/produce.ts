@@ -1,0 +1,126 @@
+import type { Topic } from '../../../base/topic.ts'
+import { kafkaIdempotency } from '../../../services/log/port/record.ts'
+import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
+import { produceRulesOf } from '../admin/topic-config.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import type { Request, Response } from '../wire/messages.ts'
+import { readBatchHeader, readBatchRecords } from './batch-reader.ts'
+import { loadCodec } from './compression.ts'
+import { findPartitions, partitionTurn } from './named-partitions.ts'
+
+const TOPIC_IDS_FROM = 13
+/** Every write waits for a majority. With 0, only the client does not. */
+const ACKS = [0, 1, -1]
+
+type PartitionOutcome = KafkaFailure | { readonly baseOffset: number; readonly logAppendTimeMs: number }
+
+interface Write {
+  readonly request: Request<'Produce'>
+  readonly call: KafkaCall
+  readonly admit: AdmitBatch
+}
+
+export const produce = kafkaApi('Produce', {
+  scope: 'partition',
+  isPipelined: true,
+  rate: 'produceBytesPerSecond',
+  async handle(request, call) {
+    const { caller, connection } = call
+    caller.meter.pay('produceBytesPerSecond', call.byteCount)
+    if (!ACKS.includes(request.acks))
+      throw new KafkaError('INVALID_REQUIRED_ACKS', `acks is ${request.acks}. Use 0, 1 or all.`)
+    const started = await connection
+      .state(BatchProducer)
+      .inOrder(caller, (admit) => startAll({ request, call, admit }))
+    const outcomes: PartitionOutcome[] = []
+    for (const outcome of started) outcomes.push(await outcome)
+    return respond(request, call, (position) => outcomes[position]!)
+  },
+  reject: (request, failure, call) => respond(request, call, () => failure),
+})
+
+/** Returns the future outcome of each partition, in the order of the request. None of them rejects. */
+async function startAll(write: Write): Promise<(PartitionOutcome | Promise<PartitionOutcome>)[]> {
+  const { request, call } = write
+  const named = request.topicData.map(({ name, topicId, partitionData }) => ({
+    name,
+    topicId: call.version >= TOPIC_IDS_FROM ? topicId : undefined,
+    entries: partitionData,
+  }))
+  const found = (await findPartitions(call, 'produce', named, ({ index }) => index)).flat()
+  call.caller.meter.payPartitions(found.length)
+  const started: Awaited<ReturnType<typeof startAll>> = []
+  for (const { topic, partition, entry, failure } of found) {
+    try {
+      started.push(failure ?? (await start(write, topic, partition, entry.records)).outcome)
+    } catch (error) {
+      started.push(call.failure(error))
+      await partitionTurn(call)
+    }
+  }
+  return started
+}
+
+/** Resolves as soon as the append has begun. */
+async function start(
+  { call, admit }: Write,
+  topic: Topic,
+  partition: number,
+  bytes: Buffer | null,
+): Promise<{ readonly outcome: Promise<PartitionOutcome> }> {
+  const sent = readBatchHeader(bytes)
+  const { codec, producer } = sent
+  const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
+  const byteCount = sent.bytes.length
+  if (byteCount > batchBytesMax)
+    throw new KafkaError(
+      'MESSAGE_TOO_LARGE',
+      `The batch has ${byteCount} bytes, and max.message.bytes of topic '${topic.name}' is ${batchBytesMax}.`,
+    )
+  if (sent.isTransactional)
+    throw new KafkaError('INVALID_TXN_STATE', 'This producer has no open transaction.')
+  await loadCodec(codec)
+  const unpack = () => {
+    const records = readBatchRecords(sent)
+    if (usesAppendTime) records.timestamps.fill(NaN)
+    return records
+  }
+  const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, unpack })
+  const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
+  const outcome = batch
+    .append(idempotency)
+    .finally(batch.end)
+    .then(
+      ({ baseOffset = -1, appendedAtMs }) => ({
+        baseOffset,
+        logAppendTimeMs: usesAppendTime ? appendedAtMs : -1,
+      }),
+      call.failure,
+    )
+  return { outcome }
+}
+
+function respond(
+  request: Request<'Produce'>,
+  call: KafkaCall,
+  outcomeAt: (position: number) => PartitionOutcome,
+): Response<'Produce'> | undefined {
+  let position = 0
+  const responses = request.topicData.map(({ name, topicId, partitionData }) => ({
+    name,
+    topicId,
+    partitionResponses: partitionData.map(({ index }) => ({
+      index,
+      baseOffset: -1,
+      ...outcomeAt(position++),
+    })),
+  }))
+  if (request.acks !== 0) return { responses }
+  // Such a producer reads no responses. As with Kafka, the end of its connection makes it refresh its metadata.
+  if (
+    responses.some(({ partitionResponses }) => partitionResponses.some((outcome) => 'errorCode' in outcome))
+  )
+    call.connection.close()
+  return undefined
+}

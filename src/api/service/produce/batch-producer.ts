@@ -1,0 +1,171 @@
+import { hasCode, rejectInternalTopic, SynodError } from '../../../base/errors.ts'
+import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { isCompacted } from '../../../base/topic-settings.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { AppendReceipt, AppendRequest } from '../../../services/log/port/log.ts'
+import {
+  ABSENT,
+  nextSpan,
+  SPAN,
+  spanBytes,
+  type RecordSpans,
+} from '../../../services/log/port/record-spans.ts'
+import { BATCH_BYTES_MAX, type Idempotency } from '../../../services/log/port/record.ts'
+import type { TransactionRef } from '../../../services/log/port/transaction.ts'
+import type { Caller } from '../caller.ts'
+import { retryFor } from '../log-reads.ts'
+import { findPartition } from '../topics.ts'
+import { keyRequired, recordTooLarge } from './plan.ts'
+import { DEADLINE_GRACE_MS, lateAppend } from './write.ts'
+
+/** A connection admits no further batch while it is storing this much. So one fast producer never fills the write queue. */
+const WINDOW_BYTES = 3 * 1024 * 1024
+/** After its batches have decompressed to this much, a request gets 'overloaded' for the rest. */
+const INFLATED_BYTES_MAX = 4 * BATCH_BYTES_MAX
+/** The log stores about this much per record besides its fields. */
+const RECORD_OVERHEAD_BYTES = 16
+
+/** A batch for one partition, in the format of a protocol. */
+export interface PackedBatch {
+  readonly topic: Topic
+  readonly partition: number
+  /** As it was sent. */
+  readonly byteCount: number
+  /** If so, `unpack` may produce up to `BATCH_BYTES_MAX`. */
+  readonly isCompressed: boolean
+  unpack(): RecordSpans
+}
+
+/** A checked batch that has its place in the write queue. Always call `end`. */
+export interface AdmittedBatch {
+  /** Errors: those of `Caller.authorize` and `Log.append`. */
+  append(idempotency: Idempotency | undefined, transaction?: TransactionRef): Promise<AppendReceipt>
+  readonly end: () => void
+}
+
+export type AdmitBatch = (batch: PackedBatch) => Promise<AdmittedBatch>
+
+/** What the batches of one request share. */
+interface BatchRequest {
+  readonly caller: Caller
+  readonly giveUpAtMs: number
+  inflatedBytes: number
+}
+
+/**
+ * Stores the batches of one connection, whose producer chooses the partitions and sends requests without waiting for responses.
+ * Such a producer would lose its order at a rejection, so it is slowed down instead, as long as that helps.
+ */
+export class BatchProducer {
+  readonly #requests = new OneAtATime()
+  #storingBytes = 0
+  #onRoom: (() => void) | undefined
+
+  /**
+   * Runs `start` after that of every earlier request has finished. It admits one batch after the other, and begins each append
+   * without waiting for it. So appends begin in the order in which they were sent, whatever any of them had to wait for.
+   */
+  inOrder<Result>(caller: Caller, start: (admit: AdmitBatch) => Promise<Result>): Promise<Result> {
+    const { timers, produceTimeoutMs } = caller.options
+    const request = { caller, giveUpAtMs: timers.nowMs() + produceTimeoutMs, inflatedBytes: 0 }
+    return this.#requests.run(() => start((batch) => this.#admit(request, batch)))
+  }
+
+  /** Errors: 'overloaded', 'partition-not-found', and those of `Caller.authorize`, `unpack` and `checkSpans`. */
+  async #admit(request: BatchRequest, batch: PackedBatch): Promise<AdmittedBatch> {
+    const { caller } = request
+    const { topic, partition } = batch
+    const { timers } = caller.options
+    // A grant for keys is not enough, because its holder must not choose the partition or a producer id.
+    caller.authorize({ rule: 'produce', topic: topic.name })
+    rejectInternalTopic(topic.name)
+    findPartition(topic, partition)
+    while (this.#storingBytes >= WINDOW_BYTES) await new Promise<void>((resolve) => (this.#onRoom = resolve))
+    const attempt = async (): Promise<AdmittedBatch> => {
+      const records = await unpackInTurn(request, batch)
+      checkSpans(topic, records)
+      const byteCount = records.bytes.length + RECORD_OVERHEAD_BYTES * records.timestamps.length
+      const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+      this.#storingBytes += byteCount
+      return {
+        append: (idempotency, transaction) =>
+          appendSpans(caller, {
+            topic,
+            partition,
+            records,
+            idempotency,
+            transaction,
+            expectedOffset: undefined,
+            acks: 'majority',
+            holder: caller.meter.holder,
+          }),
+        end: () => {
+          leave()
+          this.#storingBytes -= byteCount
+          this.#onRoom?.()
+        },
+      }
+    }
+    const mayRetry = (error: unknown) =>
+      hasCode(error, 'overloaded') && request.inflatedBytes < INFLATED_BYTES_MAX
+    return retryFor(request.giveUpAtMs - timers.nowMs(), timers, attempt, mayRetry)
+  }
+}
+
+/** The caller pays for what a compressed batch grows by, and for the most that it could have grown if it is invalid. */
+async function unpackInTurn(request: BatchRequest, batch: PackedBatch): Promise<RecordSpans> {
+  const { service, meter, account } = request.caller
+  const unpack = async (): Promise<RecordSpans> => {
+    await service.unpackTurns.enter(batch.byteCount, account.turn)
+    service.admission.check(meter.writer, batch.byteCount)
+    if (!batch.isCompressed) return batch.unpack()
+    let byteCount = BATCH_BYTES_MAX
+    try {
+      const records = batch.unpack()
+      byteCount = records.bytes.length
+      return records
+    } finally {
+      request.inflatedBytes += byteCount
+      meter.pay('produceBytesPerSecond', Math.max(0, byteCount - batch.byteCount))
+      void service.unpackTurns.enter(byteCount, account.turn)
+    }
+  }
+  if (!batch.isCompressed) return unpack()
+  if (request.inflatedBytes >= INFLATED_BYTES_MAX)
+    throw new SynodError('overloaded', `The request decompresses to more than ${INFLATED_BYTES_MAX} bytes.`, {
+      hint: 'Send this batch again in another request.',
+    })
+  // Its cost is known only afterwards. Without the queue, a thousand small batches of huge size could share one turn.
+  return service.queues.decompressions.run(meter.holder, unpack)
+}
+
+/** Like `checkRecord`. Errors: 'record-too-large', 'key-required'. */
+function checkSpans(topic: Topic, { bytes, fields }: RecordSpans): void {
+  const bytesMax = topic.config.recordBytesMax
+  const needsKeys = isCompacted(topic.config)
+  if (bytes.length <= bytesMax && !needsKeys) return
+  for (let at = 0, index = 0; at < fields.length; at = nextSpan(fields, at), index++) {
+    if (spanBytes(fields, at) > bytesMax) throw recordTooLarge(spanBytes(fields, at), bytesMax, index)
+    if (needsKeys && fields[at + SPAN.keyLength] === ABSENT) throw keyRequired(topic, index)
+  }
+}
+
+function appendSpans(caller: Caller, request: AppendRequest): Promise<AppendReceipt> {
+  const { topic, partition } = request
+  return new Promise((resolve, reject) => {
+    caller.authorize({ rule: 'produce', topic: topic.name })
+    const { service, ports, options } = caller
+    const timeoutMs = options.produceTimeoutMs + DEADLINE_GRACE_MS
+    const startedAtMs = performance.now()
+    const pending = service.appends.add(startedAtMs + timeoutMs, () =>
+      reject(lateAppend(partition, timeoutMs)),
+    )
+    void ports.log
+      .append(request)
+      .then(resolve, reject)
+      .then(() => {
+        options.stages.append(performance.now() - startedAtMs)
+        return service.appends.remove(pending)
+      })
+  })
+}

@@ -1,0 +1,35 @@
+import { invariant } from '../../../base/invariant.ts'
+
+/** The budget for cached encodings. It is separate, because an encoding can be several times larger than its batch. */
+export const KEPT_BYTES_MAX = 16 * 1024 * 1024
+
+/** Evicts the oldest encodings when the budget is exceeded. */
+class EncodingBudget {
+  #kept: { readonly byteLength: number; readonly forget: () => void }[] = []
+  #head = 0
+  #bytes = 0
+
+  /** `forget` evicts the encoding. It must not reference the batch, or the batch could not be garbage collected. */
+  keep(byteLength: number, forget: () => void): void {
+    this.#kept.push({ byteLength, forget })
+    this.#bytes += byteLength
+    while (this.#bytes > KEPT_BYTES_MAX && this.#head < this.#kept.length) this.#forgetOldest()
+    if (this.#head > 1_024 && this.#head * 2 > this.#kept.length) {
+      this.#kept.splice(0, this.#head)
+      this.#head = 0
+    }
+  }
+
+  #forgetOldest(): void {
+    const oldest = this.#kept[this.#head]
+    invariant(oldest !== undefined, 'A cache over its budget is not empty.')
+    this.#kept[this.#head++] = FORGOTTEN
+    this.#bytes -= oldest.byteLength
+    oldest.forget()
+  }
+}
+
+const FORGOTTEN = { byteLength: 0, forget: () => undefined }
+
+/** All protocols share it. */
+export const ENCODING_BUDGET = new EncodingBudget()

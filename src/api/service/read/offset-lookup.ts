@@ -1,0 +1,46 @@
+import type { Topic } from '../../../base/topic.ts'
+import { NO_RECORD, type LogPosition } from '../../../services/log/port/log.ts'
+import type { Caller } from '../caller.ts'
+import { ONE_BATCH } from '../log-reads.ts'
+import { readNeed } from './key-readers.ts'
+
+/** An end that is too low would look like a truncation to the caller, and only a confirmed leader knows the end. */
+const CONFIRMED = { consistency: 'linearizable' } as const
+
+/** Where an existing partition begins or ends. Errors: those of `Caller.authorize` and `Log.resolve`. */
+export async function lookUpBound(
+  caller: Caller,
+  topic: Topic,
+  partition: number,
+  kind: 'earliest' | 'latest' | 'end',
+): Promise<number> {
+  caller.authorize({ rule: 'see-topic', topic: topic.name })
+  return caller.log.resolve(topic, partition, { kind }, CONFIRMED)
+}
+
+/** The record that a search by producers' timestamps finds, if any. Errors: those of `lookUpBound` and `Log.read`. */
+export async function lookUpTimestamp(
+  caller: Caller,
+  topic: Topic,
+  partition: number,
+  search: Extract<LogPosition, { kind: 'timestamp' }>,
+): Promise<{ readonly offset: number; readonly timestampMs: number } | undefined> {
+  const need = readNeed(topic.name)
+  caller.authorize(need)
+  const fromOffset = await caller.log.resolve(topic, partition, search, CONFIRMED)
+  if (fromOffset === NO_RECORD) return undefined
+  const { isUncommitted } = search
+  const freshness = { consistency: 'local', afterOffset: fromOffset } as const
+  const [batch] = (
+    await caller.log.read({ topic, partition, fromOffset, ...ONE_BATCH, isUncommitted, freshness })
+  ).batches
+  caller.authorizeAgain(need)
+  if (batch === undefined) return undefined
+  caller.meter.pay('readBytesPerSecond', batch.byteLength)
+  const index = batch.indexAt(fromOffset)
+  const [timestampMs = NaN] = batch.spans(index, index + 1).timestamps
+  return {
+    offset: batch.offsetOf(index),
+    timestampMs: Number.isNaN(timestampMs) ? batch.appendedAtMsOf(index) : timestampMs,
+  }
+}

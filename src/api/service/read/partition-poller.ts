@@ -1,0 +1,350 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { ReadResult } from '../../../services/log/port/log.ts'
+import type { CommittedBatch } from '../../../services/log/port/record.ts'
+import type { Caller } from '../caller.ts'
+import { ONE_BATCH } from '../log-reads.ts'
+import { readNeed } from './key-readers.ts'
+import { checkConnected, CONCURRENT_READS_MAX, knownEnd, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
+import { encodingTurn, PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
+
+/** Of one response, whatever the caller allows. */
+const POLL_BYTES_MAX = 2 * PAGE_BYTES.max
+/** After this time an idle partition is read again, which notices a trim or a lost leader. */
+const WATCH_MS = 10_000
+/** Looking at an idle partition takes about as long as sending this many bytes. */
+const IDLE_PARTITION_BYTES = 64
+
+/** A partition that exists, and the offset from which to read it. */
+export interface PolledPartition {
+  readonly topic: Topic
+  readonly partition: number
+  readonly fromOffset: number
+  /** Of its encoded records. */
+  readonly bytesMax: number
+}
+
+export interface PollRequest {
+  readonly partitions: readonly PolledPartition[]
+  /** Of all encoded records. The first batch is returned whatever its size. */
+  readonly bytesMax: number
+  /** The poll waits up to `waitMs` for this many bytes, unless a partition fails or has more than fits. */
+  readonly bytesMin: number
+  readonly waitMs: number
+  readonly isUncommitted: boolean
+  /** Ends the wait. */
+  readonly left: AbortSignal
+  /** The batch's records from the offset on. */
+  encode(batch: CommittedBatch, fromOffset: number): readonly Uint8Array[]
+}
+
+type LogBounds = Pick<ReadResult, 'logStart' | 'highWatermark' | 'logEnd'>
+
+/** What a poll has found in one partition. */
+export interface PollResult {
+  readonly wanted: PolledPartition
+  readonly parts: Uint8Array[]
+  byteCount: number
+  /** The offset after the last record in `parts`, or else `fromOffset`. A gap follows up to `nextOffset`. */
+  recordsEnd: number
+  nextOffset: number
+  /** Undefined if the partition has failed with `error`. */
+  bounds: LogBounds | undefined
+  error?: unknown
+}
+
+/** What a connection knows about one offset of one partition. */
+interface Position {
+  bounds?: LogBounds
+  /** Set while the log is known to have nothing new here. It cancels the read that waits for that to change. */
+  watch?: AbortController | undefined
+  /** The error of that read, until a poll reports it. */
+  error?: unknown
+  /** The latest poll that was here. */
+  pollNumber: number
+}
+
+/** The state of one poll. */
+interface Poll extends PollRequest {
+  readonly caller: Caller
+  readonly claim: Claim
+  byteCount: number
+  /** It waits no longer. */
+  isReady: boolean
+  /** It takes no more records. */
+  isFull: boolean
+}
+
+/**
+ * Serves the polls of one connection, one at a time. Each names all its partitions and offsets, and most of them are usually idle.
+ * So the read that waits in an idle partition outlives its poll, and the next poll costs that partition only a lookup.
+ */
+export class PartitionPoller {
+  readonly #positions = new Map<string, Position>()
+  #places: Claim | undefined
+  #pollNumber = 0
+  #wake: (() => void) | undefined
+  #hasNews = false
+
+  /** Returns one result for each partition, in order. Errors: 'overloaded', ClientGone. */
+  async poll(caller: Caller, request: PollRequest): Promise<readonly PollResult[]> {
+    const { account, meter, options } = caller
+    meter.payPartitions(request.partitions.length)
+    this.#holdPlaces(caller, request.partitions.length)
+    this.#pollNumber++
+    const bytesMax = Math.min(request.bytesMax, POLL_BYTES_MAX)
+    const claim = account.claim('responses')
+    const poll: Poll = { ...request, bytesMax, caller, claim, byteCount: 0, isReady: false, isFull: false }
+    const results = request.partitions.map((wanted): PollResult => {
+      const { fromOffset } = wanted
+      return {
+        wanted,
+        parts: [],
+        byteCount: 0,
+        recordsEnd: fromOffset,
+        nextOffset: fromOffset,
+        bounds: undefined,
+      }
+    })
+    const endMs = options.timers.nowMs() + Math.min(request.waitMs, WAIT_MS_MAX)
+    let stopWatching: (() => void) | undefined
+    try {
+      for (;;) {
+        await this.#readAll(poll, results)
+        const leftMs = endMs - options.timers.nowMs()
+        if (poll.isReady || poll.byteCount >= poll.bytesMin || leftMs <= 0) break
+        stopWatching ??= this.#watchRights(poll, results)
+        if (!this.#hasNews && !poll.isReady) await this.#sleep(caller, leftMs)
+        this.#pollNumber++
+      }
+      eachTopic(results, (topic) => caller.authorizeAgain(readNeed(topic.name)))
+      return results
+    } finally {
+      stopWatching?.()
+      claim.release()
+      if (account.isEnded) this.close()
+    }
+  }
+
+  /** Call it when the connection has closed. */
+  close(): void {
+    this.#pollNumber++
+    this.#forgetOldPositions()
+    this.#places?.release()
+    this.#notify()
+  }
+
+  #holdPlaces({ account }: Caller, count: number): void {
+    const places = (this.#places ??= account.claim('readers'))
+    places.give(places.amount - count)
+    if (!places.take(count - places.amount)) throw places.pool.overloaded()
+  }
+
+  /** Reads the partitions that may have news, a few at a time, and adds their records in the order of the request. */
+  async #readAll(poll: Poll, results: readonly PollResult[]): Promise<void> {
+    const { caller } = poll
+    this.#hasNews = false
+    await READER_SCHEDULER.enter(results.length * IDLE_PARTITION_BYTES, caller.account.turn)
+    eachTopic(results, (topic) => caller.authorize(readNeed(topic.name)))
+    const due = results.filter((result) => result.error === undefined && !this.#isKnown(poll, result))
+    this.#forgetOldPositions()
+    for (let at = 0; at < due.length; at += CONCURRENT_READS_MAX) {
+      const some = due.slice(at, at + CONCURRENT_READS_MAX).filter((result) => !this.#isKnown(poll, result))
+      await READER_SCHEDULER.enter(some.length * PARTITION_BYTES, caller.account.turn)
+      checkConnected(caller.account)
+      const shareBytes = poll.isFull ? 1 : Math.ceil((poll.bytesMax - poll.byteCount) / some.length)
+      const reads = await Promise.allSettled(some.map((result) => this.#read(poll, result, shareBytes)))
+      for (const [index, read] of reads.entries()) {
+        const result = some[index]!
+        try {
+          if (read.status === 'rejected') throw read.reason
+          await this.#take(poll, result, read.value)
+        } catch (error) {
+          poll.isReady = true
+          // The records so far are good. The next poll meets the error again if it lasts.
+          if (result.nextOffset === result.wanted.fromOffset) fail(result, error)
+        }
+      }
+    }
+    poll.isReady ||= results.some(({ error }) => error !== undefined)
+  }
+
+  /** Whether a read would add nothing: the partition is idle, or the response is full and the partition is known to have more. */
+  #isKnown(poll: Poll, result: PollResult): boolean {
+    const { bounds, watch } = this.#positionOf(poll, result)
+    const isIdle = watch !== undefined && mayWait(poll)
+    if (bounds === undefined || !(isIdle || (poll.isFull && bounds.highWatermark > result.nextOffset)))
+      return false
+    result.bounds = bounds
+    return true
+  }
+
+  async #read(poll: Poll, result: PollResult, shareBytes: number): Promise<ReadResult> {
+    const position = this.#positionOf(poll, result)
+    const { error } = position
+    position.error = undefined
+    if (error !== undefined) throw error
+    const { topic, partition, bytesMax } = result.wanted
+    if (result.nextOffset < 0 || !Number.isSafeInteger(result.nextOffset))
+      throw new SynodError('invalid-offset', `${result.nextOffset} is not an offset.`)
+    return poll.caller.log.read({
+      topic,
+      partition,
+      fromOffset: result.nextOffset,
+      recordsMax: Number.MAX_SAFE_INTEGER,
+      bytesMax: Math.max(1, Math.min(shareBytes, bytesMax - result.byteCount, PAGE_BYTES.max)),
+      waitMs: 0,
+      signal: undefined,
+      isUncommitted: poll.isUncommitted,
+    })
+  }
+
+  async #take(poll: Poll, result: PollResult, read: ReadResult): Promise<void> {
+    const { logStart, highWatermark, logEnd } = read
+    const position = this.#positionOf(poll, result)
+    result.bounds = position.bounds = { logStart, highWatermark, logEnd }
+    if (read.nextOffset <= result.nextOffset) {
+      // Otherwise the caller would wait here for records that only the other brokers get.
+      if (read.isLeaderless === true || read.isPartial === true) throw leaderlessPartition(result.wanted)
+      if (mayWait(poll) && position.watch === undefined) this.#watch(poll, result, position)
+      return
+    }
+    if (poll.isFull) return
+    const storedBytes = read.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
+    await encodingTurn(poll.caller.account, storedBytes)
+    const isWhole = read.batches.every((batch) => addBatch(poll, result, batch))
+    if (isWhole && read.nextOffset > result.nextOffset) {
+      result.nextOffset = read.nextOffset
+      // Getting past a gap is progress too.
+      poll.byteCount++
+    }
+    const end = poll.isUncommitted ? Math.max(knownEnd(read), logEnd ?? 0) : knownEnd(read)
+    if (!isWhole || (result.nextOffset < end && result.byteCount >= result.wanted.bytesMax))
+      poll.isReady = true
+    this.#hasNews = true
+  }
+
+  #watch({ caller, isUncommitted }: Poll, { wanted, nextOffset }: PollResult, position: Position): void {
+    checkConnected(caller.account)
+    const { topic, partition } = wanted
+    const { signal } = (position.watch = new AbortController())
+    const wait = { ...ONE_BATCH, waitMs: WATCH_MS, signal, isFollowing: true, isUncommitted }
+    const end = (error?: unknown): void => {
+      position.watch = undefined
+      position.error = error
+      if (!signal.aborted) this.#notify()
+    }
+    caller.log.read({ topic, partition, fromOffset: nextOffset, ...wait }).then(() => end(), end)
+  }
+
+  #positionOf({ isUncommitted }: Poll, { wanted, nextOffset }: PollResult): Position {
+    const key = `${wanted.topic.partitions[wanted.partition]!.group} ${nextOffset} ${isUncommitted}`
+    let position = this.#positions.get(key)
+    if (position === undefined) this.#positions.set(key, (position = { pollNumber: 0 }))
+    position.pollNumber = this.#pollNumber
+    return position
+  }
+
+  #forgetOldPositions(): void {
+    for (const [key, { pollNumber, watch }] of this.#positions) {
+      if (pollNumber === this.#pollNumber) continue
+      this.#positions.delete(key)
+      // Without a reason, each abort would build an exception with a stack trace.
+      watch?.abort(null)
+    }
+  }
+
+  /** Ends the wait if the caller leaves or loses a right, or the broker shuts down. Returns the function that stops this. */
+  #watchRights(poll: Poll, results: readonly PollResult[]): () => void {
+    const abort = (): void => {
+      poll.isReady = true
+      this.#notify()
+    }
+    const stops = [() => poll.left.removeEventListener('abort', abort)]
+    poll.left.addEventListener('abort', abort)
+    if (poll.left.aborted) abort()
+    const wait = { abort }
+    if (!eachTopic(results, ({ name }) => void stops.push(poll.caller.abortWhenEnded(readNeed(name), wait))))
+      abort()
+    return () => {
+      for (const stop of stops) stop()
+    }
+  }
+
+  #sleep({ options }: Caller, waitMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = options.timers.later(() => this.#wake?.(), waitMs)
+      this.#wake = () => {
+        this.#wake = undefined
+        timer.cancel()
+        resolve()
+      }
+    })
+  }
+
+  #notify(): void {
+    this.#hasNews = true
+    this.#wake?.()
+  }
+}
+
+/** A caller that does not wait expects to see every record that this broker has acknowledged, which a watch may learn of later. */
+function mayWait({ waitMs, bytesMin }: Poll): boolean {
+  return waitMs > 0 && bytesMin > 0
+}
+
+/** Returns false if the batch does not fit. Errors: 'overloaded'. */
+function addBatch(poll: Poll, result: PollResult, batch: CommittedBatch): boolean {
+  const { claim } = poll
+  if (!claim.take(batch.byteLength)) {
+    if (claim.amount === 0) throw claim.pool.overloaded()
+    poll.isFull = true
+    return false
+  }
+  const parts = poll.encode(batch, result.nextOffset)
+  const byteCount = parts.reduce((sum, part) => sum + part.length, 0)
+  const isFirst = claim.amount === batch.byteLength
+  poll.isFull = !isFirst && poll.byteCount + byteCount > poll.bytesMax
+  if (poll.isFull || (!isFirst && result.byteCount + byteCount > result.wanted.bytesMax)) {
+    claim.give(batch.byteLength)
+    return false
+  }
+  result.parts.push(...parts)
+  result.byteCount += byteCount
+  poll.byteCount += byteCount
+  result.recordsEnd = result.nextOffset = batch.endOffset
+  return true
+}
+
+/** Calls `check` once for each run of partitions of one topic. If it throws, they fail and return no records. False if any did. */
+function eachTopic(results: readonly PollResult[], check: (topic: Topic) => void): boolean {
+  let last: { readonly topic: Topic; error?: unknown } | undefined
+  let isAllowed = true
+  for (const result of results) {
+    if (result.error !== undefined) continue
+    if (last?.topic !== result.wanted.topic) {
+      last = { topic: result.wanted.topic }
+      try {
+        check(last.topic)
+      } catch (error) {
+        last.error = error
+        isAllowed = false
+      }
+    }
+    if (last.error !== undefined) fail(result, last.error)
+  }
+  return isAllowed
+}
+
+function fail(result: PollResult, error: unknown): void {
+  result.bounds = undefined
+  result.error = error
+}
+
+function leaderlessPartition({ topic, partition }: PolledPartition): SynodError {
+  return new SynodError(
+    'no-leader',
+    `This broker reaches no leader of partition ${partition} of '${topic.name}'.`,
+  )
+}

@@ -1,0 +1,34 @@
+/**
+ * Records as positions in one buffer. A protocol with a binary format of its own passes and gets these, so that it copies each
+ * field once, and creates neither an object nor a string per record. They have no content type, and their form is found on reading.
+ */
+export interface RecordSpans {
+  readonly bytes: Buffer
+  /** One per record: the producer's time in epoch milliseconds, or NaN if it gave none. */
+  readonly timestamps: number[]
+  /**
+   * For each record: its key, its value, the number of its headers, and then the name and the value of each header. A field takes two
+   * numbers, its position in `bytes` and its length. The length of a missing key or value is `ABSENT`.
+   */
+  readonly fields: number[]
+}
+
+export const ABSENT = -1
+
+/** The positions of a record's numbers in `fields`, counted from its first. */
+export const SPAN = { key: 0, keyLength: 1, value: 2, valueLength: 3, headerCount: 4, headers: 5 } as const
+/** The numbers that each header takes in `fields`. */
+export const HEADER_SPAN = 4
+
+/** Where in `fields` the record after the one at `at` begins. */
+export function nextSpan(fields: readonly number[], at: number): number {
+  return at + SPAN.headers + HEADER_SPAN * fields[at + SPAN.headerCount]!
+}
+
+/** The bytes of the key, the value and the headers of the record at `at`. */
+export function spanBytes(fields: readonly number[], at: number): number {
+  let byteCount = Math.max(0, fields[at + SPAN.keyLength]!) + Math.max(0, fields[at + SPAN.valueLength]!)
+  for (let field = at + SPAN.headers, end = nextSpan(fields, at); field < end; field += 2)
+    byteCount += Math.max(0, fields[field + 1]!)
+  return byteCount
+}
