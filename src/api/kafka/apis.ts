@@ -1,6 +1,10 @@
 import { ADMIN_APIS } from './admin/index.ts'
 import { apiVersions } from './cluster/api-versions.ts'
 import { METADATA_APIS } from './cluster/metadata.ts'
+import { CLASSIC_APIS } from './groups/classic.ts'
+import { GROUP_ADMIN_APIS } from './groups/group-admin.ts'
+import { OFFSET_COMMIT_APIS } from './groups/offset-commit.ts'
+import { offsetFetch } from './groups/offset-fetch.ts'
 import type { KafkaApi } from './handler.ts'
 import { TRANSACTION_APIS } from './transactions/transaction-apis.ts'
 import { RECORD_APIS } from './records/record-apis.ts'
@@ -10,6 +14,10 @@ import { RECORD_APIS } from './records/record-apis.ts'
 export const KAFKA_APIS: readonly KafkaApi[] = [
   apiVersions(() => KAFKA_APIS),
   ...METADATA_APIS,
+  ...GROUP_ADMIN_APIS,
+  ...CLASSIC_APIS,
+  ...OFFSET_COMMIT_APIS,
+  offsetFetch,
   ...ADMIN_APIS,
   ...TRANSACTION_APIS,
   ...RECORD_APIS,

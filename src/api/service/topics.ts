@@ -10,6 +10,7 @@ import {
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
+import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/settings.ts'
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 
@@ -18,14 +19,14 @@ import { hintUrl, type Caller } from './caller.ts'
 const DEFAULT_SPEC: TopicSpec = { partitions: undefined, replicationFactor: undefined, config: {} }
 const CREATIONS_PER_LOOKUP_MAX = 100
 
-/** Groups are named like topics. Errors: 'invalid-parameter'. */
+/** Errors: 'invalid-parameter'. */
 export function checkName(kind: 'topic' | 'group', name: string): void {
-  if (TOPIC_NAME.test(name)) return
+  if (TOPIC_NAME.test(name) || (kind === 'group' && isGroupName(name))) return
   const isPattern = kind === 'topic' && name.endsWith('*')
   throw new SynodError('invalid-parameter', `'${name.slice(0, 260)}' is not a valid ${kind} name.`, {
     hint: isPattern
       ? 'A URL names one topic. To follow a pattern, use `synod tail`, a client library or a session.'
-      : TOPIC_NAME_HINT,
+      : { topic: TOPIC_NAME_HINT, group: GROUP_NAME_HINT }[kind],
   })
 }
 

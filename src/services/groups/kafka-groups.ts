@@ -119,10 +119,9 @@ export class KafkaGroupCalls implements KafkaGroups {
     return (await this.submit(ref, { kind: 'classicLeave', name: ref.name, members })).answers
   }
 
-  /** Clients join the lists of all brokers. Asking the leaders for their own would miss a shard that moves meanwhile. */
-  async list({ isLocal, holder }: Parameters<KafkaGroups['list']>[0]) {
-    const { shards, host } = this.#parts
-    const own = (await shards.writable()).filter(({ replicas }) => !isLocal || replicas.includes(host.self))
+  async list({ includes, holder }: Parameters<KafkaGroups['list']>[0]) {
+    const { shards } = this.#parts
+    const own = (await shards.writable()).filter(({ replicas }) => includes(replicas))
     const lists = own.map((shard) => shards.limited(shard, this.#calls.list, null, { holder }))
     return (await Promise.all(lists)).flat()
   }

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SynodError } from '../../../base/errors.ts'
 import type { KafkaCall } from '../handler.ts'
-import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import { KafkaError, type ErrorScope, type KafkaFailure } from '../wire/errors.ts'
 
 /** So many parts of one request are under way at once. */
 const RUNNING_MAX = 8
@@ -21,6 +21,7 @@ export async function eachItem<Item, Fields extends object = object>(
   items: readonly Item[],
   keyOf: (item: Item) => string,
   work: (item: Item) => Promise<Fields | void>,
+  scope?: ErrorScope,
 ): Promise<(readonly [Item, ItemResult<Fields>])[]> {
   const { signal, caller } = call
   const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
@@ -30,7 +31,7 @@ export async function eachItem<Item, Fields extends object = object>(
       if (isRepeated) throw new KafkaError('INVALID_REQUEST', 'The request names it more than once.')
       return [item, { errorMessage: null, ...(await work(item)) }] as const
     } catch (error) {
-      return [item, call.failure(error)] as const
+      return [item, call.failure(error, scope && { scope })] as const
     }
   }
   const distinct = [...byKey.values()]

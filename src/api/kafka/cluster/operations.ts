@@ -1,4 +1,5 @@
 import { permits, type Requirement, type Target } from '../../../services/access/requirements.ts'
+import type { KafkaGroupSummary } from '../../../services/groups/port/kafka.ts'
 import type { Caller } from '../../service/caller.ts'
 
 /** The bits of Kafka's ACL operations. User interfaces hide what they lack. */
@@ -37,4 +38,20 @@ export function authorizedOperations(
   for (const [operation, requirement] of Object.entries(NEEDS[resource]))
     if (permits(principal.grants, requirement, target)) bits |= 1 << BIT[operation as keyof typeof BIT]
   return bits
+}
+
+/** The same for a group that the caller may see. Deleting it needs a right on each of its topics. */
+export function groupOperations(
+  { principal: { grants } }: Caller,
+  { name, groups }: Pick<KafkaGroupSummary, 'name' | 'groups'>,
+): number {
+  const mayJoin = permits(grants, 'join', { group: name })
+  const mayManage =
+    groups.length === 0 ? mayJoin : groups.every(({ topic }) => permits(grants, 'manage', { topic }))
+  return (
+    (1 << BIT.describe) |
+    (1 << BIT.describeConfigs) |
+    (mayJoin ? 1 << BIT.read : 0) |
+    (mayManage ? (1 << BIT.delete) | (1 << BIT.alterConfigs) : 0)
+  )
 }

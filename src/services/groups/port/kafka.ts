@@ -203,8 +203,11 @@ export interface KafkaGroups {
   /** A static member may be named by its instance alone. Returns one answer for each member. */
   leave(group: KafkaGroupRef, members: readonly KafkaMemberId[]): Promise<readonly (KafkaRejection | null)[]>
 
-  /** With `isLocal`, only the groups in this broker's part of the shards. It fails if one of the shards does not respond. */
-  list(query: { readonly isLocal: boolean; readonly holder: Holder }): Promise<KafkaGroupSummary[]>
+  /** The groups in the shards whose replicas `includes` accepts. It fails if one of these does not respond. */
+  list(query: {
+    includes(replicas: readonly number[]): boolean
+    readonly holder: Holder
+  }): Promise<KafkaGroupSummary[]>
   describe(group: KafkaGroupRef): Answer<KafkaGroupDescription>
   /** `groups`: the ids from `describe`. A consumer group that is not among them stays. */
   delete(group: KafkaGroupRef, groups: readonly number[]): Answer

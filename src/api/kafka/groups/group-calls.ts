@@ -1,0 +1,54 @@
+// What the handlers of groups share.
+import { SynodError } from '../../../base/errors.ts'
+import { isKafkaRejection, type KafkaRejection } from '../../../services/groups/port/kafka.ts'
+import { GROUP_NAME_HINT, isGroupName } from '../../../services/groups/port/settings.ts'
+import { eachItem } from '../admin/each-item.ts'
+import type { KafkaCall } from '../handler.ts'
+import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
+
+/** The further groups of a request get an error that clients retry. */
+const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
+
+const MESSAGES: Partial<Record<KafkaRejection['rejected'], string>> = {
+  GROUP_ID_NOT_FOUND: 'There is no such group.',
+  NON_EMPTY_GROUP: 'The group has members, or workers that hold records. Stop them first.',
+}
+
+export function checkGroupId(groupId: string): string {
+  if (isGroupName(groupId)) return groupId
+  throw new KafkaError('INVALID_GROUP_ID', GROUP_NAME_HINT)
+}
+
+/** Throws a rejection as the error with its name. */
+export function unlessRejected<Result extends object>(result: Result | KafkaRejection): Result {
+  if (isKafkaRejection(result)) throw new KafkaError(result.rejected, MESSAGES[result.rejected] ?? '')
+  return result
+}
+
+/** Answers each group once, however often the request names it. Each group after the first costs a request. */
+export async function answerGroups<Asked, Answer extends object>(
+  call: KafkaCall,
+  asked: readonly (readonly [groupId: string, Asked])[],
+  answer: (groupId: string, asked: Asked) => Promise<Answer>,
+  reject: (groupId: string, failure: KafkaFailure, asked: Asked) => Answer,
+): Promise<Answer[]> {
+  const distinct = new Map(asked)
+  let [count, byteCount] = [0, 0]
+  const results = await eachItem(call, [...distinct.keys()], String, async (groupId) => {
+    if (count++ > 0) call.caller.meter.pay('requestsPerSecond', 1)
+    if (byteCount > RESPONSE_BYTES_MAX) throw new SynodError('overloaded', 'Ask for fewer groups at once.')
+    const value = await answer(checkGroupId(groupId), distinct.get(groupId)!)
+    if (distinct.size > 1) byteCount += sizeOf(value)
+    return { value }
+  })
+  return results.map(
+    ([groupId, result]) => result.value ?? reject(groupId, result as KafkaFailure, distinct.get(groupId)!),
+  )
+}
+
+/** Roughly what a part of a response takes in memory. */
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string' || value instanceof Uint8Array) return value.length
+  if (typeof value !== 'object' || value === null) return 8
+  return Object.values(value).reduce((sum: number, each) => sum + sizeOf(each), 16)
+}

@@ -1,0 +1,55 @@
+// What Kafka's tools do with whole groups. A Kafka group spans topics, so the caller's rights are known only after the lookup.
+import { permits } from '../../../services/access/requirements.ts'
+import {
+  isKafkaRejection,
+  type KafkaGroups,
+  type KafkaGroupSummary,
+} from '../../../services/groups/port/kafka.ts'
+import { auditSuccess } from '../audit.ts'
+import type { Caller } from '../caller.ts'
+import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { groupChange } from './kafka-offsets.ts'
+
+/** The groups that the caller may see, in the shards that `includes` chooses. */
+export async function visibleKafkaGroups(
+  caller: Caller,
+  includes: (replicas: readonly number[]) => boolean,
+): Promise<KafkaGroupSummary[]> {
+  caller.authorize({ rule: 'known' })
+  const all = await caller.ports.kafkaGroups.list({ includes, holder: caller.meter.holder })
+  payForGroupData(caller, all)
+  return all.filter((group) => maySee(caller, group))
+}
+
+/** Errors: 'forbidden', whether or not the group exists. */
+export async function findKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['describe']> {
+  const result = await caller.ports.kafkaGroups.describe(kafkaGroupRef(caller, name))
+  payForGroupData(caller, result)
+  if (!maySee(caller, { name, groups: [], ...result })) caller.authorize({ rule: 'join', group: name })
+  return result
+}
+
+/** It needs `manage` on each topic in which the group has offsets. */
+export async function removeKafkaGroup(caller: Caller, name: string): ReturnType<KafkaGroups['delete']> {
+  const found = await findKafkaGroup(caller, name)
+  if (isKafkaRejection(found)) return found
+  const { groups } = found
+  if (groups.length === 0) caller.authorize({ rule: 'join', group: name })
+  for (const { topic } of groups) caller.authorize({ rule: 'manage', topic })
+  const ids = groups.map(({ id }) => id)
+  const result = await caller.ports.kafkaGroups.delete(kafkaGroupRef(caller, name), ids)
+  if (!isKafkaRejection(result))
+    for (const { topic } of groups) auditSuccess(caller, groupChange('deleteGroup', topic, name))
+  return result
+}
+
+function maySee(
+  { principal: { grants } }: Caller,
+  group: Pick<KafkaGroupSummary, 'name' | 'groups'>,
+): boolean {
+  return (
+    permits(grants, 'observe') ||
+    permits(grants, 'join', { group: group.name }) ||
+    group.groups.some(({ topic }) => permits(grants, 'see-group', { topic, group: group.name }))
+  )
+}

@@ -1,0 +1,114 @@
+// The offsets of Kafka's groups. Rights apply topic by topic, so each call takes the topics that `findOffsetTopics` has allowed.
+import type { Topic } from '../../../base/topic.ts'
+import { permits, type Requirement } from '../../../services/access/requirements.ts'
+import {
+  isKafkaRejection,
+  KAFKA_GROUP_LIMITS,
+  type KafkaCommit,
+  type KafkaGroups,
+} from '../../../services/groups/port/kafka.ts'
+import { auditSuccess, isDenial, type AuditSubject } from '../audit.ts'
+import type { Caller } from '../caller.ts'
+import { findTopics } from '../topics.ts'
+import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+
+/** A consumer that assigns its partitions itself commits like an operator who seeks, so either may commit. */
+const NEEDS = { commit: 'create-group', read: 'see-group', delete: 'manage' } satisfies Record<
+  string,
+  Requirement
+>
+
+/** Each topic, or why the caller cannot use the group's offsets in it. */
+export async function findOffsetTopics(
+  caller: Caller,
+  group: string,
+  action: keyof typeof NEEDS,
+  names: ReadonlySet<string>,
+): Promise<Map<string, Topic | Error>> {
+  const rule = NEEDS[action]
+  const allowed = new Set(
+    [...names].filter((topic) => permits(caller.principal.grants, rule, { topic, group })),
+  )
+  const found = await findTopics(caller, allowed)
+  // One error stands for all, because a request can name thousands.
+  let refusal: Error | undefined
+  for (const topic of names)
+    try {
+      if (allowed.has(topic)) continue
+      if (refusal === undefined) caller.authorize({ rule, topic, group })
+      found.set(topic, refusal!)
+    } catch (error) {
+      if (!isDenial(error)) throw error
+      found.set(topic, (refusal = error))
+    }
+  return found
+}
+
+/** Errors: those of `Caller.authorize` and `KafkaGroups.commit`. */
+export async function commitKafkaOffsets(
+  caller: Caller,
+  group: string,
+  commit: Omit<KafkaCommit, 'mayCreate'>,
+): ReturnType<KafkaGroups['commit']> {
+  const { topics } = commit
+  for (const { topic } of topics) caller.authorize({ rule: NEEDS.commit, topic: topic.name, group })
+  const ref = kafkaGroupRef(caller, group)
+  const stored = { ...commit, topics: topics.map(({ topic, offsets }) => [topic.name, offsets]) }
+  if (payForGroupData(caller, stored) > KAFKA_GROUP_LIMITS.groupBytes)
+    return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
+  const result = await caller.ports.kafkaGroups.commit(ref, {
+    ...commit,
+    mayCreate: caller.options.autoCreateGroups,
+  })
+  const created = new Set(isKafkaRejection(result) ? [] : result.created)
+  for (const { topic } of topics) {
+    if (!created.has(topic.id)) continue
+    caller.meter.payPartitions(topic.partitions.length)
+    auditSuccess(caller, groupChange('createGroup', topic.name, group, { autoCreated: true }))
+  }
+  return result
+}
+
+/** Without `topics`, those that the caller may see. Errors: those of `Caller.authorize` and `KafkaGroups.offsets`. */
+export async function fetchKafkaOffsets(
+  caller: Caller,
+  group: string,
+  topics: readonly Topic[] | undefined,
+): ReturnType<KafkaGroups['offsets']> {
+  for (const topic of topics ?? []) caller.authorize({ rule: NEEDS.read, topic: topic.name, group })
+  const result = await caller.ports.kafkaGroups.offsets(kafkaGroupRef(caller, group), topics)
+  payForGroupData(caller, result)
+  if (isKafkaRejection(result)) return result
+  const { grants } = caller.principal
+  const visible = result.topics.filter(({ topic }) => permits(grants, NEEDS.read, { topic, group }))
+  // An empty list would tell a caller without rights that the group has no offsets.
+  if (topics === undefined && visible.length === 0 && !permits(grants, 'observe'))
+    caller.authorize({ rule: 'join', group })
+  return { topics: visible }
+}
+
+/** Errors: those of `Caller.authorize`. */
+export async function deleteKafkaOffsets(
+  caller: Caller,
+  group: string,
+  topics: readonly { readonly topic: Topic; readonly partitions: readonly number[] }[],
+): ReturnType<KafkaGroups['deleteOffsets']> {
+  // Even the answer to an empty list tells whether the group exists.
+  if (topics.length === 0) caller.authorize({ rule: 'join', group })
+  for (const { topic } of topics) caller.authorize({ rule: NEEDS.delete, topic: topic.name, group })
+  const result = await caller.ports.kafkaGroups.deleteOffsets(
+    kafkaGroupRef(caller, group),
+    topics.map(({ topic, partitions }) => ({ topicId: topic.id, partitions })),
+  )
+  if (isKafkaRejection(result)) return result
+  for (const { topic, partitions } of topics)
+    if (!result.subscribed.includes(topic.id))
+      auditSuccess(caller, groupChange('seekGroup', topic.name, group, { unset: partitions }))
+  return result
+}
+
+/** The audit log names a change like the same one over HTTP. */
+export function groupChange(operationId: string, topic: string, group: string, fields = {}): AuditSubject {
+  const path = `/v1/topics/${topic}/groups/${encodeURIComponent(group)}`
+  return { operationId, path, changes: new Map(Object.entries(fields)) }
+}
