@@ -10,7 +10,7 @@ let isAwaitingExit = false
  * Creates a folder that is removed after the test. Hooks run in registration order, so a broker may still write to it
  * or recreate it at that time. Any leftovers are removed when the process exits.
  */
-export function tempDir(t: TestContext): string {
+export function tempDir(t: Pick<TestContext, 'after'>): string {
   const path = mkdtempSync(join(tmpdir(), 'synod-test-'))
   made.add(path)
   if (!isAwaitingExit) process.once('exit', () => made.forEach(remove))

@@ -6,6 +6,7 @@ import { GROUP_ADMIN_APIS } from './groups/group-admin.ts'
 import { OFFSET_COMMIT_APIS } from './groups/offset-commit.ts'
 import { offsetFetch } from './groups/offset-fetch.ts'
 import type { KafkaApi } from './handler.ts'
+import { SASL_APIS } from './sasl/login.ts'
 import { TRANSACTION_APIS } from './transactions/transaction-apis.ts'
 import { RECORD_APIS } from './records/record-apis.ts'
 
@@ -19,6 +20,7 @@ export const KAFKA_APIS: readonly KafkaApi[] = [
   ...OFFSET_COMMIT_APIS,
   offsetFetch,
   ...ADMIN_APIS,
+  ...SASL_APIS,
   ...TRANSACTION_APIS,
   ...RECORD_APIS,
 ]

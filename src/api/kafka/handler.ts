@@ -1,9 +1,12 @@
+import type { PresentedCredentials } from '../../services/access/authenticator.ts'
 import type { Rate } from '../../services/access/limits/usage.ts'
 import type { AuditSubject } from '../service/audit.ts'
 import type { Caller } from '../service/caller.ts'
 import type { KafkaOptions } from './options.ts'
 import type { ErrorScope, KafkaFailure } from './wire/errors.ts'
 import type { ApiName, Request, Response } from './wire/messages.ts'
+
+export type SaslSecret = Pick<PresentedCredentials, 'authorization' | 'scram'>
 
 /** What a handler may do with its connection. */
 export interface KafkaClient {
@@ -17,7 +20,9 @@ export interface KafkaClient {
    * Identifies the caller by a key, a token or a JWT. A caller that has credentials can only renew them.
    * Errors: those of `admit` and `Caller.renew`.
    */
-  authenticate(secret: string): Promise<void>
+  authenticate(secret: SaslSecret): Promise<void>
+  /** The next frame and its reply have no headers. */
+  answerNextFrame(answer: (frame: Buffer) => Promise<Buffer>): void
 }
 
 /** One request. */

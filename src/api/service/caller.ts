@@ -154,6 +154,10 @@ export class Caller implements Arrival {
     if (need.rule === 'public') return
     this.#changeCount = this.service.longRequests.changeCount
     this.#granted = need
+    if (this.#unregister === undefined) return
+    // Work that is being watched now depends on the new credentials.
+    this.#register()
+    this.#review()
   }
 
   /**
@@ -168,9 +172,6 @@ export class Caller implements Arrival {
         hint: 'Renew it with credentials of the same key and subject, or open another session.',
       })
     this.become(this.ports.access.resolve(identified.identity), { rule: 'known' })
-    if (this.#unregister === undefined) return
-    this.#register()
-    this.#review()
   }
 
   /**

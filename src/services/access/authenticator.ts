@@ -106,7 +106,7 @@ export class Authenticator {
         ? verified.then((each) => this.resolve(each))
         : this.resolve(verified)
     }
-    throw new SynodError('unauthenticated', 'The Authorization header holds no key, token or JWT.', {
+    throw new SynodError('unauthenticated', 'The credentials are not a key, a token or a JWT.', {
       hint: anonymous.whyClosed,
     })
   }

@@ -10,7 +10,7 @@ import { chargeFailure, strangersTurn } from '../../service/gate.ts'
 import { ConnectionAccount } from '../../service/resources/connection-account.ts'
 import { draining, type ApiService } from '../../service/service.ts'
 import { apiKeysOf } from '../cluster/api-versions.ts'
-import type { KafkaApi, KafkaClient } from '../handler.ts'
+import type { KafkaApi, KafkaClient, SaslSecret } from '../handler.ts'
 import type { KafkaOptions } from '../options.ts'
 import { WireReader } from '../wire/cursors.ts'
 import { KAFKA_ERROR } from '../wire/errors.ts'
@@ -67,6 +67,7 @@ export class KafkaConnection implements KafkaClient {
   /** No further request starts. */
   #isClosing = false
   #wake: (() => void) | undefined
+  #answerBare: ((frame: Buffer) => Promise<Buffer>) | undefined
 
   constructor(socket: Socket, place: Claim, parts: ConnectionParts) {
     this.#socket = socket
@@ -113,8 +114,12 @@ export class KafkaConnection implements KafkaClient {
     this.#isClosing = true
   }
 
-  authenticate(secret: string): Promise<void> {
+  authenticate(secret: SaslSecret): Promise<void> {
     return this.#identity.authenticate(secret)
+  }
+
+  answerNextFrame(answer: (frame: Buffer) => Promise<Buffer>): void {
+    this.#answerBare = answer
   }
 
   /** Ends waits, finishes the running requests, and closes. */
@@ -151,7 +156,7 @@ export class KafkaConnection implements KafkaClient {
         if (!this.#identity.isKnown) refusal = await this.#meet()
       }
       if (!this.#isAllowed(input.nextLength) || !input.hasFrame) break
-      await this.#start(refusal)
+      await (this.#answerBare === undefined ? this.#start(refusal) : this.#exchangeBare(this.#answerBare))
     }
     this.#isServing = false
     this.#socket.resume()
@@ -221,6 +226,20 @@ export class KafkaConnection implements KafkaClient {
         this.#fail(error)
         this.#finish(running, [])
       })
+  }
+
+  async #exchangeBare(answer: (frame: Buffer) => Promise<Buffer>): Promise<void> {
+    this.#answerBare = undefined
+    while (!this.#isClosing && !this.#mayStart(false)) await this.#change()
+    await this.#turn(1)
+    if (this.#isClosing) return
+    const frame = this.#input.take()
+    const reply = await answer(frame)
+    if (this.#isClosing) return
+    this.#inputClaim.give(frame.length + 4)
+    const length = Buffer.alloc(4)
+    length.writeUInt32BE(reply.length)
+    this.#socket.write(Buffer.concat([length, reply]))
   }
 
   /** Kafka's protocol has no response to an unknown API or version, except for ApiVersions. */

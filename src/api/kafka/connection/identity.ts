@@ -1,10 +1,12 @@
 import type { Socket } from 'node:net'
+import { hasCode } from '../../../base/errors.ts'
 import { isLocalConnection } from '../../../base/listener/raw-socket.ts'
 import type { PresentedCredentials } from '../../../services/access/authenticator.ts'
 import { ANONYMOUS, isStranger } from '../../../services/access/principal.ts'
 import type { Caller } from '../../service/caller.ts'
 import { certificateOf } from '../../service/client-certificate.ts'
 import { admit } from '../../service/gate.ts'
+import type { SaslSecret } from '../handler.ts'
 
 const KNOWN = { rule: 'known' } as const
 
@@ -31,7 +33,7 @@ export class ConnectionIdentity {
   /** Identifies a caller that has sent no secret. Resolves with the reason if it has no rights. */
   async identify(): Promise<unknown> {
     try {
-      await this.#admit(this.#credentials(undefined))
+      await this.#admit(this.#credentials({ authorization: undefined }))
       return undefined
     } catch (error) {
       return error
@@ -39,9 +41,9 @@ export class ConnectionIdentity {
   }
 
   /** Errors: those of `admit` and `Caller.renew`. */
-  async authenticate(secret: string): Promise<void> {
+  async authenticate(secret: SaslSecret): Promise<void> {
     const { principal, ports } = this.#caller
-    const credentials = this.#credentials(`Bearer ${secret}`)
+    const credentials = this.#credentials(secret)
     // As over HTTP, a secret takes precedence over a certificate.
     const hasSecret = this.isKnown && principal.id !== ANONYMOUS && principal.identity.kind !== 'certificate'
     if (hasSecret) this.#caller.renew(await ports.access.identify(credentials))
@@ -57,6 +59,9 @@ export class ConnectionIdentity {
     const caller = this.#caller
     try {
       await admit(caller, credentials, { need: KNOWN, limit: undefined, audit: 'secret-use' })
+    } catch (error) {
+      // The credentials are valid, and the connection makes such a caller wait.
+      if (!hasCode(error, 'rate-limited')) throw error
     } finally {
       // `admit` may fail after the caller has changed, and each known caller must be watched.
       this.#stopWatching?.()
@@ -66,10 +71,10 @@ export class ConnectionIdentity {
     }
   }
 
-  #credentials(authorization: string | undefined): PresentedCredentials {
+  #credentials(secret: SaslSecret): PresentedCredentials {
     const socket = this.#socket
     return {
-      authorization,
+      ...secret,
       address: this.#caller.address,
       isRelayed: false,
       isPrivate: 'encrypted' in socket || isLocalConnection(socket),

@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { produceRulesOf } from '../../../../src/api/kafka/admin/topic-config.ts'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
-import { startKafkaCluster } from '../support/kafka-cluster.ts'
+import { client, cluster, other } from './cluster.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3]
 const MIB = 1024 * 1024
 
-const cluster = await startKafkaCluster({ after }, 3, { 'kafka.partitions': '4' })
-const client = await cluster.connect()
-const other = await cluster.connect(2)
 const configOf = (name: string) => cluster.ports.topics.known(name)!.config
 const overHttp = (name: string, config: Partial<TopicConfig>) =>
   cluster.ports.topics.alter(name, { partitions: undefined, config }, undefined, BY_OPERATOR)

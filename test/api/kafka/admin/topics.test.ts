@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { test } from 'node:test'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
 import type { Request, Sparse } from '../../../../src/api/kafka/wire/messages.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { startKafkaCluster } from '../support/kafka-cluster.ts'
+import { client, cluster } from './cluster.ts'
 
 type Asked = Sparse<Request<'CreateTopics'>['topics'][number]>
 
-const cluster = await startKafkaCluster({ after }, 3)
-const client = await cluster.connect()
 const known = (name: string) => cluster.ports.topics.known(name)
 const replicasOf = (name: string) => known(name)?.partitions.map(({ replicas }) => replicas)
 const assigned = (...lists: number[][]) =>
@@ -52,7 +51,7 @@ test('−1 means the defaults, settings without effect are accepted, and the res
   const created = await create({ name: 'plain', configs: [{ name: 'flush.ms', value: '1000' }] })
   assert.deepEqual(
     [created.errorCode, created.errorMessage, created.numPartitions, created.replicationFactor],
-    [0, null, 1, 3],
+    [0, null, 4, 3],
   )
   const set = created.configs!.filter(({ configSource }) => configSource === 1)
   assert.deepEqual(
@@ -65,7 +64,7 @@ test('−1 means the defaults, settings without effect are accepted, and the res
 
 test('the names that Kafka’s tools choose are valid', async () => {
   for (const name of ['x'.repeat(249), '__transaction_state', '_schemas', 'mm2-offsets.a.internal'])
-    assert.equal((await create({ name, replicationFactor: 1 })).errorCode, 0, name)
+    assert.equal((await create({ name, numPartitions: 1, replicationFactor: 1 })).errorCode, 0, name)
 })
 
 test('a client may choose the brokers, also of added partitions', async () => {
@@ -202,31 +201,35 @@ test('user interfaces get the sizes of a broker’s replicas, the quorum, and an
   assert.deepEqual((await client.call('DescribeUserScramCredentials', { users: null })).results, [])
 })
 
-// It stops a broker, so it comes last.
-test('a reassignment moves replicas, is listed while it waits, and can be cancelled', async () => {
-  await create({ name: 'moved', assignments: assigned([1]) })
+test('a reassignment moves replicas, is listed while it waits, and can be cancelled', async (t) => {
+  const own = await startKafkaCluster(t, 3)
+  const at = await own.connect()
+  const placed = () => own.ports.topics.known('moved')!.partitions[0]!.replicas
+  await at.call('CreateTopics', {
+    topics: [{ name: 'moved', numPartitions: -1, replicationFactor: -1, assignments: assigned([1]) }],
+  })
   const reassign = async (replicas: number[] | null, allowReplicationFactorChange = true) => {
     const topics = [{ name: 'moved', partitions: [{ partitionIndex: 0, replicas }] }]
-    const { responses } = await client.call('AlterPartitionReassignments', {
+    const { responses } = await at.call('AlterPartitionReassignments', {
       topics,
       allowReplicationFactorChange,
     })
     return responses[0]!.partitions[0]!.errorCode
   }
-  const listed = async () => (await client.call('ListPartitionReassignments', {})).topics
+  const listed = async () => (await at.call('ListPartitionReassignments', {})).topics
   assert.equal(await reassign([1, 2], false), KAFKA_ERROR.INVALID_REPLICATION_FACTOR)
   assert.equal(await reassign([9]), KAFKA_ERROR.INVALID_REPLICA_ASSIGNMENT)
   assert.equal(await reassign(null), KAFKA_ERROR.NO_REASSIGNMENT_IN_PROGRESS)
   assert.equal(await reassign([2]), 0)
   await eventually(async () => assert.deepEqual(await listed(), []))
-  assert.deepEqual(replicasOf('moved'), [[2]])
+  assert.deepEqual(placed(), [2])
 
   // Without its only replica, the partition cannot be copied.
-  await cluster.brokers[1]!.stop()
+  await own.brokers[1]!.stop()
   await eventually(async () => assert.equal(await reassign([3]), 0))
   const partitions = [{ partitionIndex: 0, replicas: [3, 2], addingReplicas: [3], removingReplicas: [2] }]
   assert.deepEqual(await listed(), [{ name: 'moved', partitions }])
   assert.equal(await reassign(null), 0)
   assert.deepEqual(await listed(), [])
-  assert.deepEqual(replicasOf('moved'), [[2]])
+  assert.deepEqual(placed(), [2])
 })
