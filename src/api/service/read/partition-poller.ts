@@ -6,8 +6,8 @@ import type { CommittedBatch } from '../../../services/log/port/record.ts'
 import type { Caller } from '../caller.ts'
 import { ONE_BATCH } from '../log-reads.ts'
 import { readNeed } from './key-readers.ts'
-import { checkConnected, CONCURRENT_READS_MAX, knownEnd, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
-import { encodingTurn, PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
+import { checkConnected, CONCURRENT_READS_MAX, PAGE_BYTES, WAIT_MS_MAX } from './page.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './scheduler.ts'
 
 /** Of one response, whatever the caller allows. */
 const POLL_BYTES_MAX = 2 * PAGE_BYTES.max
@@ -15,6 +15,9 @@ const POLL_BYTES_MAX = 2 * PAGE_BYTES.max
 const WATCH_MS = 10_000
 /** Looking at an idle partition takes about as long as sending this many bytes. */
 const IDLE_PARTITION_BYTES = 64
+const BATCH_OVERHEAD_BYTES = 256
+/** A read can return thousands of batches of one record. */
+const BATCHES_PER_TURN = 256
 
 /** A partition that exists, and the offset from which to read it. */
 export interface PolledPartition {
@@ -54,6 +57,9 @@ export interface PollResult {
   error?: unknown
 }
 
+/** A read whose batches are charged to the caller. They are left out if the response or the pool has no room. */
+type HeldRead = ReadResult & { readonly isLeftOut?: true }
+
 /** What a connection knows about one offset of one partition. */
 interface Position {
   bounds?: LogBounds
@@ -70,6 +76,7 @@ interface Poll extends PollRequest {
   readonly caller: Caller
   readonly claim: Claim
   byteCount: number
+  hasRecords: boolean
   /** It waits no longer. */
   isReady: boolean
   /** It takes no more records. */
@@ -95,7 +102,16 @@ export class PartitionPoller {
     this.#pollNumber++
     const bytesMax = Math.min(request.bytesMax, POLL_BYTES_MAX)
     const claim = account.claim('responses')
-    const poll: Poll = { ...request, bytesMax, caller, claim, byteCount: 0, isReady: false, isFull: false }
+    const poll: Poll = {
+      ...request,
+      bytesMax,
+      caller,
+      claim,
+      byteCount: 0,
+      hasRecords: false,
+      isReady: false,
+      isFull: false,
+    }
     const results = request.partitions.map((wanted): PollResult => {
       const { fromOffset } = wanted
       return {
@@ -180,7 +196,7 @@ export class PartitionPoller {
     return true
   }
 
-  async #read(poll: Poll, result: PollResult, shareBytes: number): Promise<ReadResult> {
+  async #read(poll: Poll, result: PollResult, shareBytes: number): Promise<HeldRead> {
     const position = this.#positionOf(poll, result)
     const { error } = position
     position.error = undefined
@@ -188,7 +204,8 @@ export class PartitionPoller {
     const { topic, partition, bytesMax } = result.wanted
     if (result.nextOffset < 0 || !Number.isSafeInteger(result.nextOffset))
       throw new SynodError('invalid-offset', `${result.nextOffset} is not an offset.`)
-    return poll.caller.log.read({
+    const { log, ports } = poll.caller
+    const read = await log.read({
       topic,
       partition,
       fromOffset: result.nextOffset,
@@ -197,10 +214,15 @@ export class PartitionPoller {
       waitMs: 0,
       signal: undefined,
       isUncommitted: poll.isUncommitted,
+      // The leader has all that it has acknowledged. This saves a read barrier for each poll behind an open transaction.
+      isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
     })
+    if (!poll.isFull && poll.claim.take(weightOf(read.batches))) return read
+    if (poll.claim.amount === 0) throw poll.claim.pool.overloaded()
+    return { ...read, batches: [], isLeftOut: true }
   }
 
-  async #take(poll: Poll, result: PollResult, read: ReadResult): Promise<void> {
+  async #take(poll: Poll, result: PollResult, read: HeldRead): Promise<void> {
     const { logStart, highWatermark, logEnd } = read
     const position = this.#positionOf(poll, result)
     result.bounds = position.bounds = { logStart, highWatermark, logEnd }
@@ -210,18 +232,18 @@ export class PartitionPoller {
       if (mayWait(poll) && position.watch === undefined) this.#watch(poll, result, position)
       return
     }
-    if (poll.isFull) return
-    const storedBytes = read.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
-    await encodingTurn(poll.caller.account, storedBytes)
-    const isWhole = read.batches.every((batch) => addBatch(poll, result, batch))
+    if (poll.isFull || read.isLeftOut === true) {
+      poll.isReady = true
+      poll.isFull ||= poll.hasRecords
+      return
+    }
+    const isWhole = await addBatches(poll, result, read.batches)
     if (isWhole && read.nextOffset > result.nextOffset) {
       result.nextOffset = read.nextOffset
       // Getting past a gap is progress too.
       poll.byteCount++
     }
-    const end = poll.isUncommitted ? Math.max(knownEnd(read), logEnd ?? 0) : knownEnd(read)
-    if (!isWhole || (result.nextOffset < end && result.byteCount >= result.wanted.bytesMax))
-      poll.isReady = true
+    poll.isReady ||= !isWhole
     this.#hasNews = true
   }
 
@@ -294,27 +316,39 @@ function mayWait({ waitMs, bytesMin }: Poll): boolean {
   return waitMs > 0 && bytesMin > 0
 }
 
-/** Returns false if the batch does not fit. Errors: 'overloaded'. */
-function addBatch(poll: Poll, result: PollResult, batch: CommittedBatch): boolean {
-  const { claim } = poll
-  if (!claim.take(batch.byteLength)) {
-    if (claim.amount === 0) throw claim.pool.overloaded()
-    poll.isFull = true
-    return false
+/** Returns false if they do not all fit. */
+async function addBatches(
+  poll: Poll,
+  result: PollResult,
+  batches: readonly CommittedBatch[],
+): Promise<boolean> {
+  for (let at = 0; at < batches.length; at += BATCHES_PER_TURN) {
+    const some = batches.slice(at, at + BATCHES_PER_TURN)
+    await READER_SCHEDULER.enter(weightOf(some), poll.caller.account.turn)
+    checkConnected(poll.caller.account)
+    if (!some.every((batch) => addBatch(poll, result, batch))) return false
   }
+  return true
+}
+
+function addBatch(poll: Poll, result: PollResult, batch: CommittedBatch): boolean {
   const parts = poll.encode(batch, result.nextOffset)
   const byteCount = parts.reduce((sum, part) => sum + part.length, 0)
-  const isFirst = claim.amount === batch.byteLength
-  poll.isFull = !isFirst && poll.byteCount + byteCount > poll.bytesMax
-  if (poll.isFull || (!isFirst && result.byteCount + byteCount > result.wanted.bytesMax)) {
-    claim.give(batch.byteLength)
-    return false
+  if (poll.hasRecords) {
+    poll.isFull ||= poll.byteCount + byteCount > poll.bytesMax
+    if (poll.isFull || result.byteCount + byteCount > result.wanted.bytesMax) return false
   }
+  poll.hasRecords = true
+  poll.byteCount += byteCount
   result.parts.push(...parts)
   result.byteCount += byteCount
-  poll.byteCount += byteCount
   result.recordsEnd = result.nextOffset = batch.endOffset
   return true
+}
+
+/** What the batches and their encodings cost in memory and in time, as a number of bytes. */
+function weightOf(batches: readonly CommittedBatch[]): number {
+  return batches.reduce((sum, batch) => sum + batch.byteLength + BATCH_OVERHEAD_BYTES, 0)
 }
 
 /** Calls `check` once for each run of partitions of one topic. If it throws, they fail and return no records. False if any did. */

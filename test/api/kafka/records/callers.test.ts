@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { gzipSync } from 'node:zlib'
+import { Gateway } from '../../../../src/api/http/gateway.ts'
+import type { GatewayOptions } from '../../../../src/api/http/options.ts'
+import { KafkaGateway } from '../../../../src/api/kafka/gateway.ts'
+import { kafkaTopicId } from '../../../../src/api/kafka/topic-ids.ts'
+import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
+import { SynodError } from '../../../../src/base/errors.ts'
+import { eventually } from '../../../support/eventually.ts'
+import { pluck } from '../../../support/lists.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
+import { openPorts } from '../../http/support/test-ports.ts'
+import { fetchFrom, produceRequest, produceTo, recordBatch } from '../support/record-batches.ts'
+import { WireClient } from '../support/wire-client.ts'
+// A module that starts a cluster must load before the first test of this folder's process is defined.
+import './cluster.ts'
+
+const LONG = { maxWaitMs: 60_000 }
+const SOON = { timeout: 30_000 }
+const DENIED = KAFKA_ERROR.TOPIC_AUTHORIZATION_FAILED
+
+/** A broker with one topic, and a gateway whose pools and calls to the log the test can see. */
+async function open(t: TestContext, partitions = 1, options: Partial<GatewayOptions> = {}) {
+  const ports = await openPorts(t)
+  const log = { info() {}, warn() {}, error: (_facts: unknown, sentence: string) => assert.fail(sentence) }
+  const http = new Gateway(ports, { version: '', metrics: async () => '', log, ...options })
+  const gateway = new KafkaGateway(http.service, http.connections, {
+    address: () => ({ host: 'localhost', port }),
+    log,
+  })
+  const port: number = await gateway.listen({ host: '127.0.0.1', port: 0 })
+  t.after(() => Promise.all([gateway.close(0), http.close({ drainMs: 0 })]))
+  const created = await ports.topics.add('orders', partitions)
+  let secured: Promise<unknown> | undefined
+  return {
+    log: ports.log,
+    pools: http.service.pools,
+    topic: { ...created, kafkaId: kafkaTopicId({ ports }, created) },
+    connect: () => WireClient.connect(port),
+    /** Sets what anonymous callers may do. */
+    async allow(change: Parameters<typeof ports.access.alterKey>[1]) {
+      await (secured ??= ports.access.createKey({ name: 'ops', grants: ['admin'], limits: {} }, BY_OPERATOR))
+      await ports.access.alterKey('anonymous', change, undefined, BY_OPERATOR)
+    },
+  }
+}
+
+test('each API needs its right on the whole topic, and a denial does not tell its name', async (t) => {
+  const { topic, connect, allow } = await open(t)
+  await allow({ grants: ['read:other'] })
+  const client = await connect()
+  const codes = async () => {
+    const topics = (timestamp: number) => [{ name: 'orders', partitions: [{ timestamp, offset: 0 }] }]
+    const listed = async (timestamp: number) =>
+      (await client.call('ListOffsets', { topics: topics(timestamp) })).topics[0]!.partitions[0]!
+    const outcomes = [
+      await produceTo(client, topic, recordBatch([{ key: 'ada' }])),
+      (await fetchFrom(client, topic, [0]))[0]!,
+      await listed(0),
+      await listed(-1),
+      (await client.call('DeleteRecords', { topics: topics(0) })).topics[0]!.partitions[0]!,
+    ]
+    assert.doesNotMatch(JSON.stringify(outcomes), /orders/)
+    return pluck(outcomes, 'errorCode')
+  }
+  assert.deepEqual(await codes(), [DENIED, DENIED, DENIED, DENIED, DENIED])
+  await allow({ grants: ['produce:orders/ada', 'read:orders/ada'] })
+  assert.deepEqual(await codes(), [DENIED, DENIED, DENIED, DENIED, DENIED])
+  await allow({ grants: ['produce:orders'] })
+  assert.deepEqual(await codes(), [0, DENIED, DENIED, 0, DENIED])
+  await allow({ grants: ['read:orders'] })
+  assert.deepEqual(await codes(), [DENIED, 0, 0, 0, DENIED])
+  const missing = { name: 'missing', kafkaId: '' }
+  assert.equal((await fetchFrom(client, missing, [0], { version: 12 }))[0]!.errorCode, DENIED)
+})
+
+test(
+  'a waiting Fetch ends when its caller loses the right, and returns none of the records that it held',
+  SOON,
+  async (t) => {
+    const { log, topic, connect, allow } = await open(t)
+    await log.put(topic, 0, [{ value: 'secret' }])
+    await allow({ grants: ['read:orders', 'read:other'] })
+    const fetching = fetchFrom(await connect(), topic, [0], { ...LONG, minBytes: 1_000 })
+    await eventually(() => assert.equal(log.waitingCount, 1))
+    await allow({ grants: ['read:other'] })
+    const { errorCode, values } = (await fetching)[0]!
+    assert.deepEqual([errorCode, values], [DENIED, []])
+  },
+)
+
+test('a caller pays for the bytes that its batch decompresses to, and for those that it fetches', async (t) => {
+  const { topic, connect, allow } = await open(t)
+  const limits = { produceBytesPerSecond: 10_000, readBytesPerSecond: 10_000 }
+  await allow({ grants: ['produce:orders', 'read:orders'], limits })
+  const client = await connect()
+  const batch = recordBatch(['x'.repeat(500_000)], { attributes: 1, transform: (bytes) => gzipSync(bytes) })
+  assert.ok((await client.call('Produce', produceRequest(topic, batch))).throttleTimeMs > 0)
+  assert.ok(
+    (await client.call('Fetch', { topics: [{ topicId: topic.kafkaId, partitions: [{}] }] })).throttleTimeMs >
+      0,
+  )
+})
+
+test(
+  'a Fetch reads only the partitions that have news, and its connection leaves nothing behind',
+  SOON,
+  async (t) => {
+    const { log, pools, topic, connect } = await open(t, 20)
+    const client = await connect()
+    const offsets = topic.partitions.map(() => 0)
+    await fetchFrom(client, topic, offsets, { maxWaitMs: 1 })
+    assert.deepEqual([log.waitingCount, pools.readers.used], [20, 20])
+    log.reads.length = 0
+    for (; offsets[7]! < 3; offsets[7]!++) {
+      const fetching = fetchFrom(client, topic, offsets, LONG)
+      await log.put(topic, 7, [{ value: 'a' }])
+      assert.deepEqual((await fetching)[7]!.values, ['a'])
+    }
+    assert.deepEqual(new Set(pluck(log.reads, 'partition')), new Set([7]))
+    fetchFrom(client, topic, offsets, LONG).catch(() => {})
+    await eventually(() => assert.equal(log.waitingCount, 20))
+    client.close()
+    await eventually(() =>
+      assert.deepEqual([log.waitingCount, pools.readers.used, pools.responses.used], [0, 0, 0]),
+    )
+  },
+)
+
+test('a response takes only what its pool has room for', async (t) => {
+  const { log, topic, connect } = await open(t, 3, { responseBytesMax: 250_000 })
+  for (const partition of [0, 1, 2]) await log.put(topic, partition, [{ value: 'x'.repeat(100_000) }])
+  const partitions = await fetchFrom(await connect(), topic, [0, 0, 0])
+  assert.deepEqual(
+    partitions.map(({ errorCode, highWatermark, records }) => [errorCode, highWatermark, records.length]),
+    [
+      [0, 1, 1],
+      [0, 1, 1],
+      [0, 1, 0],
+    ],
+  )
+})
+
+test(
+  'a broker that reaches no leader sends the consumer elsewhere, after the records that it has',
+  SOON,
+  async (t) => {
+    const { log, topic, connect } = await open(t)
+    await log.put(topic, 0, [{ value: 'a' }])
+    log.afterRead = (read) => ({ ...read, isLeaderless: true })
+    const client = await connect()
+    assert.deepEqual((await fetchFrom(client, topic, [0], LONG))[0]!.values, ['a'])
+    assert.equal(
+      (await fetchFrom(client, topic, [1], LONG))[0]!.errorCode,
+      KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
+    )
+  },
+)
+
+test(
+  'a full write queue slows a producer down and keeps its order, and an unknown outcome is a timeout',
+  SOON,
+  async (t) => {
+    const { log, topic, connect } = await open(t, 1, { storingBytesMax: 1_000 })
+    const client = await connect()
+    const batches = [900, 900, 1, 1].map((length) => recordBatch(['x'.repeat(length)]))
+    assert.deepEqual(
+      pluck(await Promise.all(batches.map((batch) => produceTo(client, topic, batch))), 'baseOffset'),
+      [0, 1, 2, 3],
+    )
+    log.beforeAppend = () => Promise.reject(new SynodError('outcome-unknown', 'The reply was lost.'))
+    const { errorCode, baseOffset } = await produceTo(client, topic, batches[0]!)
+    assert.deepEqual([errorCode, baseOffset], [KAFKA_ERROR.REQUEST_TIMED_OUT, -1])
+  },
+)
