@@ -414,7 +414,7 @@ export const ERRORS = {
       'The limit `partitions` counts the partitions that the caller has created or added, in all topics that still exist.',
     hint: 'Use fewer partitions, delete topics that you created, or ask an administrator to raise your limit.',
   }),
-  'transaction-ended': permanent({
+  'transaction-ended': temporary({
     title: 'The transaction is no longer open',
     cause:
       'The transaction ran into its timeout, or a retry with the same `Idempotency-Key` replaced it. None of its ' +
@@ -431,7 +431,7 @@ export const ERRORS = {
     title: 'The previous transaction is still ending',
     cause:
       'An earlier transaction with the same id or `Idempotency-Key` is decided, but one of its partitions has not ' +
-      'confirmed that yet.',
+      'confirmed that yet. Or an open transaction acknowledges the same records.',
     hint: 'Retry shortly. If the error persists, `synod doctor` shows which partition has no leader.',
   }),
   'too-many-transactions': temporary({

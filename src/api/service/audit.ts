@@ -10,6 +10,7 @@ const ROUTINE_RULES: readonly AccessRule[] = [
   'produce',
   'produce-keys',
   'consume',
+  'writer',
   'credentials',
   'anyone',
   'public',

@@ -6,6 +6,7 @@ import {
   authorize,
   refusal,
   requireCredentials,
+  requireWriter,
   type Requirement,
   type Target,
 } from '../../services/access/requirements.ts'
@@ -20,8 +21,9 @@ import type { ConnectionAccount } from './resources/connection-account.ts'
  * - `public`: nothing. Wrong credentials are ignored.
  * - `anyone`: nothing, but credentials must be valid if there are any.
  * - `credentials`: valid credentials with any grants.
+ * - `writer`: a grant to produce or to join, for any name. The operation checks the names that it finds in the body.
  */
-export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials'
+export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials' | 'writer'
 
 /** A rule, and the names that it applies to. */
 export interface Need extends Target {
@@ -288,6 +290,7 @@ function payForScan(meter: Meter, read: ReadResult): ReadResult {
 function checkNeed(principal: Principal, need: Need): void {
   const { rule } = need
   if (rule === 'credentials') requireCredentials(principal)
+  else if (rule === 'writer') requireWriter(principal)
   else if (rule === 'known') {
     if (isStranger(principal)) throw refusal(principal, [])
   } else if (rule !== 'anyone' && rule !== 'public') authorize(principal, rule, need)

@@ -89,6 +89,16 @@ export function requireCredentials(principal: Principal): void {
   if (principal.id === ANONYMOUS && !principal.isOpen) throw refusal(principal, [])
 }
 
+/** Keeps a caller that can only read from filling the write queue. Errors: 'unauthenticated', 'forbidden'. */
+export function requireWriter(principal: Principal): void {
+  if (principal.grants.some((grant) => /^(?:admin|produce|join)\b/.test(grant))) return
+  throw new Refusal(
+    principal,
+    ['produce:*'],
+    'Grants for the topics and groups that the request names are enough.',
+  )
+}
+
 /** The error for a principal that lacks grants. It carries both for the audit log. */
 export class Refusal extends SynodError {
   readonly principal: Principal

@@ -30,13 +30,20 @@ test('the snippets of README.md work as written', { skip: without }, async (t) =
   await reader.stop()
 })
 
-test('the snippets of docs/groups.md and docs/keys.md work as written', { skip: without }, async (t) => {
-  const snippets = ['groups', 'keys'].flatMap((page) => snippetsOf(readFileSync(`docs/${page}.md`, 'utf8')))
-  assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
-  const reader = new Reader(t)
-  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
-  await reader.stop()
-})
+test(
+  'the snippets of docs/groups.md, keys.md and transactions.md work as written',
+  { skip: without },
+  async (t) => {
+    const snippets = ['groups', 'keys', 'transactions'].flatMap((page) =>
+      snippetsOf(readFileSync(`docs/${page}.md`, 'utf8')),
+    )
+    assert.ok(snippets.length >= 15, `Only ${snippets.length} snippets were found.`)
+    const reader = new Reader(t)
+    for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets])
+      await reader.follow(snippet)
+    await reader.stop()
+  },
+)
 
 test('the snippets of docs/selecting.md work as written', { skip: without }, async (t) => {
   const snippets = snippetsOf(readFileSync('docs/selecting.md', 'utf8'))

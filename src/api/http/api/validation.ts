@@ -133,6 +133,11 @@ export function validateBody<Schema extends z.ZodObject>(
   isRequired: boolean,
 ): z.output<Schema> {
   const given = body.byteLength === 0 && !isRequired ? {} : parseJson(withoutBom(body))
+  return validateFields(schema, given)
+}
+
+/** Like `validateBody`, for a body that is already parsed. */
+export function validateFields<Schema extends z.ZodObject>(schema: Schema, given: unknown): z.output<Schema> {
   const result = schema.safeParse(beforeValidation(schema, given), { reportInput: true })
   if (result.success) return result.data
   const { issues } = result.error

@@ -144,6 +144,8 @@ function share(section: string, uses: readonly Use[]): Record<string, unknown> {
 
 function needsText(access: Exclude<Route['access'], 'public' | 'anyone'>): string {
   if (access === 'credentials') return 'credentials, but no particular grant'
+  if (access === 'writer')
+    return `${needsText('produce-keys')}, for each topic, and ${needsText('consume')} for each group`
   const text = grantsText(REQUIREMENTS[access])
   return acceptsKeyGrants(access)
     ? `${text}, or ${text.replace('{topic}', '{topic}/{key}')} for some keys`

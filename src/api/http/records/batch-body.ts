@@ -18,6 +18,7 @@ import {
   RECORD_HEADERS_MAX,
   type MakeError,
 } from '../../service/produce/record-limits.ts'
+import type { TopicDraft } from '../../service/transact.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
 import { isJsonType, parseBase64, parseKey } from './record-draft.ts'
 import { parseTimestamp } from './timestamp.ts'
@@ -72,6 +73,29 @@ export function parseBatch(bytes: Buffer): PlacedDraft[] {
   if (!isObject(body)) throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
   checkFields(body, ['records'], '')
   return placedDrafts(checkedList(body['records']), sourceOf)
+}
+
+/** Like `parseBatch`, for records that name their topics. The caller validates `settle`. */
+export function parseTransaction(bytes: Buffer): { records: TopicDraft[]; settle: unknown } {
+  const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
+  const hint = 'Send {"records":[{"topic":"greetings","text":"hello"}]}.'
+  if (!isObject(body)) throw invalid('', 'The body is not an object.', hint)
+  checkFields(body, ['records', 'settle'], '')
+  const given = body['records'] ?? []
+  const list = Array.isArray(given) && given.length === 0 ? [] : checkedList(given)
+  const records = list.map((record, index) => {
+    const pointer = `/records/${index}`
+    const { topic, ...fields } = isObject(record) ? record : {}
+    if (typeof topic !== 'string') throw invalid(`${pointer}/topic`, 'The record names no topic.', hint)
+    const placed = placedDraft(fields, pointer, sourceOf)
+    if (placed.expected === undefined) return { ...placed, topic }
+    throw invalid(
+      `${pointer}/expectedKeyOffset`,
+      'A transaction has no conditions.',
+      'Send the record in a batch.',
+    )
+  })
+  return { records, settle: body['settle'] }
 }
 
 /** Parses the `records` of a produce frame, which are the source of an array if they are valid. Errors: as `parseBatch`. */

@@ -8,7 +8,7 @@ import { timeText } from './timestamp.ts'
 
 /** The receipt of one record, as JSON. Topic names need no escaping. */
 export function receiptJson(
-  topic: Topic,
+  topic: Pick<Topic, 'name'>,
   { partition, offset, timestampMs, duplicate }: RecordReceipt,
 ): string {
   return (

@@ -26,6 +26,7 @@ import { STREAM_ENDPOINTS } from './record-streams.ts'
 import { STATISTICS_ENDPOINTS } from './statistics.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 import { TOPIC_ENDPOINTS } from './topics.ts'
+import { TRANSACTION_ENDPOINT } from './transactions.ts'
 import { WORKER_ENDPOINTS } from './groups/workers.ts'
 
 // Each document is built on first use.
@@ -38,6 +39,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   LIST_TOPICS_ENDPOINT,
   ...TOPIC_ENDPOINTS,
   ...PRODUCE_ENDPOINTS,
+  TRANSACTION_ENDPOINT,
   ...RECORD_PAGE_ENDPOINTS,
   ...LATEST_VALUE_ENDPOINTS,
   ...STREAM_ENDPOINTS,

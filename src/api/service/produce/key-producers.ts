@@ -63,7 +63,7 @@ export function wholeTopicNeeded({ principal }: Caller, topic: Topic, hint: stri
 }
 
 /** All tokens of a key have its id, and their subject is optional. A renewed token has the same subject and grants. */
-function ownerOf({ id, identity }: Principal): unknown[] {
+export function ownerOf({ id, identity }: Principal): unknown[] {
   if (identity.kind !== 'token') return [id]
   return [id, identity.subject, identity.grants?.filter((grant) => grant.startsWith('produce:')).toSorted()]
 }

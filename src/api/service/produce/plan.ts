@@ -9,6 +9,7 @@ import {
 import type { KeyCondition } from '../../../services/log/port/log.ts'
 import { hashPartition } from '../../../services/log/port/partitioner.ts'
 import type { Idempotency, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
+import type { TransactionRef } from '../../../services/log/port/transaction.ts'
 import type { Caller } from '../caller.ts'
 import { findPartition } from '../topics.ts'
 import { authorizeKeys, isKeyProducer, keyProducerOptions, wholeTopicNeeded } from './key-producers.ts'
@@ -20,6 +21,7 @@ export interface AppendOptions {
   readonly idempotency: Idempotency | undefined
   readonly expectedOffset: number | undefined
   readonly acks: 'majority' | 'all'
+  readonly transaction?: TransactionRef | undefined
 }
 
 /** A record and its explicit partition, if it has one. */

@@ -93,7 +93,7 @@ export function appendParts(
       service.appends.remove(pending)
       resolve(outcomes)
     }
-    const { idempotency, expectedOffset, acks } = options
+    const { idempotency, expectedOffset, acks, transaction } = options
     const { holder } = meter
     for (let index = 0; index < parts.length; index++) {
       const part = parts[index]!
@@ -102,7 +102,17 @@ export function appendParts(
       try {
         const records = draftsAtLevel(ports.cluster.featureLevel() ?? 1, options, part.drafts)
         ports.log
-          .append({ topic, partition, records, idempotency, expectedOffset, conditions, acks, holder })
+          .append({
+            topic,
+            partition,
+            records,
+            idempotency,
+            expectedOffset,
+            conditions,
+            acks,
+            transaction,
+            holder,
+          })
           .then((receipt) => settle(index, { part, receipt }), fail)
       } catch (error) {
         fail(error)

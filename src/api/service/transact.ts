@@ -1,0 +1,254 @@
+import { hasCode, SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { GroupRef, TransactionAck } from '../../services/groups/port/groups.ts'
+import type { TransactionRef } from '../../services/log/port/transaction.ts'
+import {
+  TRANSACTION_LIMITS,
+  type BeginRequest,
+  type SingleTransaction,
+} from '../../services/transactions/port/transactions.ts'
+import type { Caller } from './caller.ts'
+import { checkDistinct } from './groups/deliveries.ts'
+import { consumeNeed, findGroupRef, type GroupAddress } from './groups/lookup.ts'
+import { ownerOf } from './produce/key-producers.ts'
+import { checkRecord, planAppend, type AppendPlan, type PlacedDraft } from './produce/plan.ts'
+import { appendParts, type RecordReceipt } from './produce/write.ts'
+import { findOrCreateTopic } from './topics.ts'
+
+const { singleParticipants: PARTICIPANTS_MAX } = TRANSACTION_LIMITS
+const PLAIN = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
+
+export interface TopicDraft extends PlacedDraft {
+  readonly topic: string
+}
+
+export interface GroupAck extends GroupAddress {
+  readonly ack: TransactionAck
+}
+
+interface TransactionRequest {
+  readonly records: readonly TopicDraft[]
+  readonly settle: readonly GroupAck[]
+  /** The protocol computes the fingerprint. */
+  readonly idempotency: BeginRequest['idempotency']
+}
+
+interface Committed {
+  readonly records: readonly TopicDraft[]
+  /** One for each record, in order. */
+  readonly receipts: readonly RecordReceipt[]
+  /** An earlier request with the same key had committed. */
+  readonly isReplay: boolean
+}
+
+/** The records of one topic. `indexes` turns a position in the plan into one in the request. */
+interface TopicPlan {
+  readonly plan: AppendPlan
+  readonly indexes: readonly number[]
+}
+
+interface Prepared {
+  readonly plans: readonly TopicPlan[]
+  readonly acks: readonly { readonly ref: GroupRef; readonly ack: TransactionAck }[]
+  readonly participants: readonly GroupId[]
+}
+
+/** What the coordinator keeps for a retry, which may choose other partitions. A thousand receipts would not fit. */
+interface StoredReceipts {
+  readonly parts: (readonly [partition: number, baseOffset: number, appendedAtMs: number])[]
+  /** For each record, the index of its part. */
+  readonly partOf: number[]
+}
+
+/**
+ * Stores the records and acknowledges the inputs, all or nothing. `parse` runs after admission, and `byteCount` is the size of
+ * what it parses. Only after 'outcome-unknown' may the transaction have committed. Errors: 'overloaded', 'batch-too-large',
+ * 'invalid-field', and those of `Caller.authorize`, `planAppend`, `Log.append`, `ConsumerGroups.stage` and `Transactions.begin`.
+ */
+export async function transact(
+  caller: Caller,
+  byteCount: number,
+  parse: () => TransactionRequest,
+): Promise<Committed> {
+  caller.authorize({ rule: 'writer' })
+  const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+  try {
+    const request = parse()
+    const { records } = request
+    const { stored, isReplay } = await run(caller, request)
+    return { records, receipts: receiptsOf(records, stored, isReplay), isReplay }
+  } finally {
+    leave()
+  }
+}
+
+async function run(caller: Caller, request: TransactionRequest) {
+  const { idempotency } = request
+  const prepared = await prepare(caller, request).catch(throwAborted)
+  const begun = await caller.ports.transactions
+    .begin({
+      idempotency: idempotency && {
+        ...idempotency,
+        key: JSON.stringify([...ownerOf(caller.principal), idempotency.key]),
+      },
+      participants: prepared.participants,
+      holder: caller.meter.holder,
+    })
+    .catch(throwAborted)
+  if ('receipts' in begun) return { stored: JSON.parse(begun.receipts) as StoredReceipts, isReplay: true }
+  const stored = await write(caller, begun.transaction, prepared).catch(async (error: unknown) => {
+    await begun.abort()
+    return throwAborted(error)
+  })
+  await commit(begun, stored)
+  return { stored, isReplay: false }
+}
+
+/** Checks all that it can before the transaction begins, because an aborted append leaves a gap. */
+async function prepare(caller: Caller, { records, settle }: TransactionRequest): Promise<Prepared> {
+  if (records.length + settle.length === 0)
+    throw new SynodError('invalid-field', 'The transaction has neither records nor settlements.', {
+      hint: 'Send {"records":[{"topic":"greetings","text":"hello"}]}.',
+    })
+  const indexesByTopic = new Map(records.map(({ topic }) => [topic, [] as number[]]))
+  for (const [index, { topic }] of records.entries()) indexesByTopic.get(topic)!.push(index)
+  const groups = new Map(settle.map((each) => [addressText(each), each]))
+  checkParticipants(indexesByTopic.size + groups.size)
+  for (const topic of indexesByTopic.keys()) caller.authorize({ rule: 'produce-keys', topic })
+  for (const group of groups.values()) caller.authorize(consumeNeed(group))
+  checkAcks(settle)
+  caller.meter.payPartitions(indexesByTopic.size + settle.length)
+
+  const participants = new Set<GroupId>()
+  const refs = new Map<string, GroupRef>()
+  for (const [address, group] of groups) {
+    const ref = await findGroupRef(caller, group)
+    refs.set(address, ref)
+    participants.add(await caller.ports.groups.participantOf(ref))
+  }
+  const plans: TopicPlan[] = []
+  for (const [name, indexes] of indexesByTopic) {
+    const topic = await findOrCreateTopic(caller, name)
+    // The plan would name the record by its place among those of its topic.
+    for (const index of indexes) checkRecord(caller, topic, records[index]!.draft, index)
+    const plan = planAppend(
+      caller,
+      topic,
+      indexes.map((index) => records[index]!),
+      PLAIN,
+    )
+    plans.push({ plan, indexes })
+    for (const { partition } of plan.parts) participants.add(topic.partitions[partition]!.group)
+  }
+  checkParticipants(participants.size)
+  caller.meter.payPartitions(participants.size - plans.length)
+  const acks = settle.map((each) => ({ ref: refs.get(addressText(each))!, ack: each.ack }))
+  return { plans, acks, participants: [...participants] }
+}
+
+/** The acks come first, so a worker that has lost its lease appends nothing. */
+async function write(
+  caller: Caller,
+  transaction: TransactionRef,
+  { acks, plans }: Prepared,
+): Promise<StoredReceipts> {
+  await allOrFirstError(
+    acks.map(async ({ ref, ack }) => {
+      caller.authorize(consumeNeed({ topic: ref.topic.name, group: ref.name }))
+      await caller.ports.groups.stage(ref, transaction, ack)
+    }),
+  )
+  const outcomes = await allOrFirstError(
+    plans.map(({ plan }) => appendParts(caller, { ...plan, options: { ...plan.options, transaction } })),
+  )
+  const stored: StoredReceipts = { parts: [], partOf: [] }
+  for (const [at, { indexes }] of plans.entries())
+    for (const outcome of outcomes[at]!) {
+      if (outcome.receipt === undefined) throw outcome.error
+      const { part, receipt } = outcome
+      for (const position of part.positions) stored.partOf[indexes[position]!] = stored.parts.length
+      stored.parts.push([part.partition, receipt.baseOffset!, receipt.appendedAtMs])
+    }
+  return stored
+}
+
+async function commit(begun: SingleTransaction, stored: StoredReceipts): Promise<void> {
+  try {
+    await begun.commit(JSON.stringify(stored))
+  } catch (cause) {
+    if (!(cause instanceof SynodError) || cause.code === 'transaction-ended') throw cause
+    const detail = 'The commit was not confirmed in time. All of the transaction takes effect, or none of it.'
+    throw new SynodError('outcome-unknown', detail, { cause })
+  }
+}
+
+/** Before the commit, the fate of a single write does not matter: without a commit, nobody sees it. */
+function throwAborted(cause: unknown): never {
+  if (!hasCode(cause, 'outcome-unknown')) throw cause
+  throw new SynodError(
+    'no-quorum',
+    'A partition or a coordinator did not respond in time, so the transaction was aborted.',
+    {
+      hint: 'Send the whole transaction again.',
+      cause,
+    },
+  )
+}
+
+function receiptsOf(
+  records: readonly TopicDraft[],
+  { parts, partOf }: StoredReceipts,
+  duplicate: boolean,
+): RecordReceipt[] {
+  const nextOffsets = parts.map(([, baseOffset]) => baseOffset)
+  return records.map(({ draft }, index) => {
+    const part = partOf[index]!
+    const [partition, , appendedAtMs] = parts[part]!
+    return {
+      partition,
+      offset: nextOffsets[part]!++,
+      timestampMs: draft.timestampMs ?? appendedAtMs,
+      duplicate,
+    }
+  })
+}
+
+/** A second settlement of an ordered partition would wait for the first, and so for its own transaction. */
+function checkAcks(settle: readonly GroupAck[]): void {
+  const seen = new Set<string>()
+  for (const each of settle) {
+    const { ack } = each
+    const holder = `${addressText(each)} ${'fence' in ack ? ack.fence : ack.delivery}`
+    if (seen.has(holder))
+      throw new SynodError(
+        'invalid-field',
+        `Two settlements of group '${each.group.slice(0, 260)}' have the same delivery or fence.`,
+        {
+          hint: 'Put all their records into one `done`.',
+        },
+      )
+    seen.add(holder)
+    checkDistinct(ack.done ?? [])
+  }
+}
+
+function checkParticipants(count: number): void {
+  if (count <= PARTICIPANTS_MAX) return
+  throw new SynodError(
+    'batch-too-large',
+    `The transaction involves ${count} or more partitions and groups.`,
+    {
+      hint: `A transaction involves at most ${PARTICIPANTS_MAX}. Split it.`,
+    },
+  )
+}
+
+function addressText({ topic, group }: GroupAddress): string {
+  return JSON.stringify([topic, group])
+}
+
+/** Waits for all, because the request's memory is charged only until it ends. */
+async function allOrFirstError<Value>(promises: readonly Promise<Value>[]): Promise<Value[]> {
+  await Promise.allSettled(promises)
+  return Promise.all(promises)
+}
