@@ -10,6 +10,7 @@ import (
 	"log"
 	"log/slog"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -156,6 +157,9 @@ func (w *worker) handle(isBatch bool, records ...*synod.GroupRecord) error {
 			time.Sleep(milliseconds(argument))
 		case "produce":
 			fmt.Println("output", id, w.produce(byID[id], id))
+		case "transact":
+			done := slices.DeleteFunc(slices.Clone(records), func(each *synod.GroupRecord) bool { return each.Offset < byID[id].Offset })
+			fmt.Println("output", id, w.transact(done))
 		default:
 			if err := settle(byID[id], command, argument); err != nil || !isBatch {
 				return err
@@ -215,4 +219,20 @@ func (w *worker) produce(record *synod.GroupRecord, id string) string {
 		return "duplicate"
 	}
 	return "stored"
+}
+
+func (w *worker) transact(done []*synod.GroupRecord) string {
+	var outputs []synod.TopicRecord
+	for _, each := range done {
+		outputs = append(outputs, synod.Text(rand.Text()).WithKey(fmt.Sprintf("%d@%d", each.Partition, each.Offset)).To(w.topic+"-out"))
+	}
+	_, err := w.client.Transact(context.Background(), outputs, synod.TransactOptions{Done: done})
+	if err == nil {
+		return "stored"
+	}
+	log.Print(err)
+	if problem := (*synod.Problem)(nil); errors.As(err, &problem) {
+		return string(problem.Code)
+	}
+	return "refused"
 }

@@ -105,6 +105,10 @@ class Worker:
                 command, record_id, *rest = await commands.get()
                 if command == "return":
                     return
+                if command == "transact":
+                    done = [each for each in records.values() if each.offset >= records[record_id].offset]
+                    say(f"output {record_id} {await self._transact(done)}")
+                    continue
                 await self._obey(command, records[record_id], *rest)
                 if command not in ("block", "produce") and not isinstance(given, list):
                     return
@@ -132,6 +136,15 @@ class Worker:
             traceback.print_exc()
             return "refused"
         return "duplicate" if receipt.duplicate else "stored"
+
+    async def _transact(self, done: list[GroupRecord]) -> str:
+        outputs = [(f"{each.topic}-out", NewRecord.text(str(uuid.uuid4()), key=id_of(each))) for each in done]
+        try:
+            await self._client.transact(outputs, done=done)
+        except Exception as error:
+            traceback.print_exc()
+            return error.code if isinstance(error, SynodProblem) else "refused"
+        return "stored"
 
 
 def seconds_of(ms: str | None) -> float | None:

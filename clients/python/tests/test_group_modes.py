@@ -43,7 +43,7 @@ def take(mode: Mode) -> GroupRecord:
 
     [lease] = mode.take(math.inf)
     lease.has_begun = True
-    return GroupRecord.of_lease(lease, "id", settle)
+    return GroupRecord.of_lease(lease, "g", "id", settle)
 
 
 class OrderedTest(TestCase):

@@ -68,6 +68,7 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
     if (command === 'throw') throw THROWN[argument ?? 'plain']!()
     if (command === 'block') block(Number(argument))
     else if (command === 'produce') await produce(record)
+    else if (command === 'transact') await transact(id, records.filter(({ offset }) => offset >= record.offset))
     else {
       if (command === 'done') record.done()
       else if (command === 'release')
@@ -88,6 +89,17 @@ async function produce(record: GroupRecord): Promise<void> {
   } catch (error) {
     process.stderr.write(`${String(error)}\n`)
     say(`output ${id} refused`)
+  }
+}
+
+async function transact(id: string, done: GroupBatch): Promise<void> {
+  const outputs = done.map((each) => ({ topic: `${topic}-out`, key: idOf(each), text: randomUUID() }))
+  try {
+    await client.transact(outputs, { done })
+    say(`output ${id} stored`)
+  } catch (error) {
+    process.stderr.write(`${String(error)}\n`)
+    say(`output ${id} ${error instanceof SynodProblem ? error.code : 'refused'}`)
   }
 }
 

@@ -33,6 +33,7 @@ import type {
   Token,
   TokenSpec,
   TopicSpec,
+  TransactOptions,
 } from './options.ts'
 import { subscribeBatches, subscribeRecords } from './pattern.ts'
 import { Reachability } from './reachability.ts'
@@ -41,6 +42,7 @@ import { selectionFields, type RecordKey } from './selection.ts'
 import { streamLines, streamRecords } from './stream.ts'
 import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
 import { Table, type TableOptions } from './table.ts'
+import { transact, type TransactionRecord } from './transact.ts'
 import { Values } from './values.ts'
 
 export type { AccessOptions } from './access.ts'
@@ -62,6 +64,7 @@ export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
 export type { RecordKey, Selection } from './selection.ts'
 export type { Table, TableOptions } from './table.ts'
+export type { TransactionRecord } from './transact.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type BatchOptions = Omit<EachBatchOptions, 'access' | 'sockets' | 'credit'>
@@ -85,6 +88,11 @@ export interface SynodClient {
   ): Promise<readonly Receipt[]>
   /** Produces one record with a raw value. */
   produceBytes(topic: string, value: Uint8Array, options?: ProduceBytesOptions): Promise<Receipt>
+  /**
+   * Stores up to 1,000 records in any topics, and acknowledges the records in `done`: all of it, or nothing. Resolves with one
+   * receipt for each record, in order. Rejects with `delivery-lost` if this worker no longer holds a record of `done`.
+   */
+  transact(records: readonly TransactionRecord[], options?: TransactOptions): Promise<readonly Receipt[]>
   /**
    * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again
    * with the same key and the same records in the same order stores only what is missing; do that after any error. Records
@@ -187,6 +195,7 @@ export function createSynodClient(
       const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
       return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
     },
+    transact: async (records, more = {}) => transact(brokers, records, checked(more, OPTIONS.transact)),
     erase: async (topic, keys, more = {}) => erase(brokers, topic, keys, checked(more, OPTIONS.call)),
     async send(request, more = {}) {
       const { method, headers, signal } = request

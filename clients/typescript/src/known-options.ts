@@ -22,6 +22,7 @@ export const OPTIONS = {
   call: CALL,
   produce: PRODUCE,
   produceBytes: ['key', 'partition', 'contentType', 'headers', ...PRODUCE],
+  transact: ['done', 'idempotencyKey', ...CALL],
   ingest: ['key', ...CALL],
   readBytes: READ,
   readPage: [...SELECTION, 'order', 'from', 'cursor', 'limit', 'waitMs', ...READ],

@@ -53,6 +53,13 @@ export interface ProduceOptions extends CallOptions {
   readonly expectedOffset?: number | undefined
 }
 
+export interface TransactOptions extends CallOptions {
+  /** Records of groups that the transaction acknowledges. In ordered mode, they are the next records of their partitions. */
+  readonly done?: GroupRecord | readonly GroupRecord[] | undefined
+  /** Repeating a call with the same key takes effect once, for 10 minutes. Default: a random key. */
+  readonly idempotencyKey?: string | undefined
+}
+
 /** The timeout and the number of attempts apply to each request of the load. */
 export interface IngestOptions extends CallOptions {
   /**

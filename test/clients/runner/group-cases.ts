@@ -5,6 +5,7 @@ import * as failures from './group-failure-cases.ts'
 import * as handlers from './group-handler-cases.ts'
 import * as members from './group-member-cases.ts'
 import { GroupScene, type GroupCase } from './group-scene.ts'
+import * as transactions from './group-transaction-cases.ts'
 import type { Language } from './languages.ts'
 import { projection } from './projection-case.ts'
 
@@ -14,6 +15,7 @@ type Entry = readonly [name: string, run: GroupCase, mode?: GroupMode]
 /** Most of them wait for leases, so several run at once. The slowest come first. */
 const CASES: readonly Entry[] = [
   ['group-frozen', failures.frozen],
+  ['group-transact-lost', transactions.lostInput],
   ['group-late', failures.late],
   ['group-crash', failures.crash],
   ['group-slow', handlers.slowPartition, 'ordered'],
@@ -30,6 +32,7 @@ const CASES: readonly Entry[] = [
   ['group-limits', handlers.limits, 'queue'],
   ['group-operator', members.operator],
   ['group-batches', handlers.batches],
+  ['group-transact', transactions.ackedInput],
   ['group-failed-batch', handlers.failedBatch],
   ['group-postpone', handlers.postpone],
   ['group-loop', handlers.loop],

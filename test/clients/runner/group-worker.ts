@@ -5,7 +5,7 @@ import { within } from '../../support/eventually.ts'
 
 export const PATIENCE_MS = 45_000
 
-type Verb = 'return' | 'throw' | 'done' | 'fail' | 'park' | 'release' | 'block' | 'produce'
+type Verb = 'return' | 'throw' | 'done' | 'fail' | 'park' | 'release' | 'block' | 'produce' | 'transact'
 /** A command without its record. */
 type Command = Verb | `${Verb} ${string}`
 /** Undefined leaves the handler waiting. */
@@ -93,9 +93,9 @@ export class GroupWorker {
     for (const id of this.running) this.#applyRule(id)
   }
 
-  /** Returns 'stored', 'duplicate' or 'refused'. */
-  produce(id: string): Promise<string> {
-    this.tell(id, 'produce')
+  /** Returns 'stored', 'duplicate' or 'refused'. A transaction can also give the code of a problem. */
+  produce(id: string, verb: 'produce' | 'transact' = 'produce'): Promise<string> {
+    this.tell(id, verb)
     return within(
       PATIENCE_MS,
       () => this.#outputs.shift() ?? assert.fail(`The produce from ${id} did not end.`),

@@ -79,6 +79,8 @@ type Lease struct {
 	job *Job
 	// delivery is nil in ordered mode.
 	delivery *delivery
+	// currentFence is the latest fence of the partition. A reconnect changes it.
+	currentFence int64
 	// outputs is keyed by topic.
 	outputs   map[string]output
 	outcome   outcome
@@ -88,7 +90,10 @@ type Lease struct {
 }
 
 func newLease(frame *Frame, item Item) *Lease {
-	return &Lease{Item: item, ID: idOf(item.Partition, item.Offset), Source: frame.Source, Fence: frame.Fence, receivedAt: time.Now()}
+	return &Lease{
+		Item: item, ID: idOf(item.Partition, item.Offset), Source: frame.Source, Fence: frame.Fence,
+		currentFence: frame.Fence, receivedAt: time.Now(),
+	}
 }
 
 func idOf(partition int, offset int64) string {
@@ -150,6 +155,29 @@ func (l *Lease) Output(topic, fingerprint string, produce func() error) (err err
 	err = produce()
 	l.job.consumer.update(func() { l.outputs[topic] = output{fingerprint: fingerprint, hasFailed: err != nil} })
 	return err
+}
+
+// Claim is what a transaction names to acknowledge a record: the delivery in a queue, or else the fence.
+type Claim struct {
+	Topic    string `json:"topic"`
+	Group    string `json:"group"`
+	Delivery string `json:"delivery,omitempty"`
+	Fence    int64  `json:"fence,omitempty"`
+}
+
+// Claim also reports whether an earlier record of an ordered partition is not done.
+func (l *Lease) Claim() (claim Claim, isBehind bool, err error) {
+	c := l.job.consumer
+	c.update(func() {
+		claim, isBehind = Claim{Topic: c.options.Topic, Group: c.options.Group, Fence: l.currentFence}, l.isBehind
+		if l.delivery != nil {
+			claim.Delivery = l.delivery.token
+		}
+		if l.isSettled() {
+			err = fmt.Errorf("record %s is already finished, so a transaction cannot acknowledge it", l.ID)
+		}
+	})
+	return claim, isBehind, err
 }
 
 func (l *Lease) isSettled() bool {

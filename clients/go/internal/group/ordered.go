@@ -227,6 +227,9 @@ func (o *ordered) assign(next assignment) {
 		o.loseToOther(p)
 	}
 	p.state, p.Fence, p.source, p.NextOffset = owned, next.Fence, next.Source, max(p.NextOffset, next.NextOffset)
+	for _, lease := range p.open {
+		lease.currentFence = next.Fence
+	}
 	o.flush(p, next.NextOffset)
 }
 

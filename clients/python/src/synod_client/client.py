@@ -24,6 +24,7 @@ from .session import Credit
 from .stream import lines_of, record_of
 from .subscription import BatchSubscription, Subscription
 from .table import OnChange, Table
+from .transaction import transact
 from .values import Values, erase_keys
 
 _TRY_TIMEOUT = 10.0
@@ -147,6 +148,22 @@ class SynodClient(GroupCalls):
         payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
         return (await call.run(idempotency_key, from_record))[0]
+
+    async def transact(
+        self,
+        records: Sequence[tuple[str, NewRecord]],
+        *,
+        done: GroupRecord | Sequence[GroupRecord] = (),
+        idempotency_key: str | None = None,
+        timeout: float = CALL_TIMEOUT,
+        tries_max: int | None = None,
+    ) -> Sequence[Receipt]:
+        """
+        Stores up to 1,000 pairs of a topic and a record, and acknowledges the records in `done`: all of it, or nothing.
+        Returns one receipt for each record, in order. Raises `delivery-lost` if this worker no longer holds a record of
+        `done`. In ordered mode, those are the next records of their partitions. `idempotency_key` lasts 10 minutes.
+        """
+        return await transact(self._brokers, records, done, idempotency_key, timeout, tries_max)
 
     async def ingest(
         self, topic: str, records: Source, *, key: str, timeout: float = CALL_TIMEOUT

@@ -156,7 +156,7 @@ export class Consumer {
       return false
     }
     const first = leases[0] as Lease
-    const records = leases.map((lease) => lease.begin(this.#link.topicId, this.#report))
+    const records = leases.map((lease) => lease.begin(this.#options.group, this.#link.topicId, this.#report))
     // The broker counts the time limit of a queue from its delivery.
     const job = { leases, records, sinceMs: first.delivery === undefined ? nowMs : first.receivedAtMs }
     this.#running.set(first, job)

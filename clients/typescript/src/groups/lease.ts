@@ -70,7 +70,7 @@ class RecordHandle {
 
   static leaseOf(record: object): Lease {
     if (#lease in record) return record.#lease
-    throw new TypeError('`from` must be a record from `consume` or `work`, and not a copy of it.')
+    throw new TypeError('`from` and `done` take a record from `consume` or `work`, and not a copy of it.')
   }
 
   constructor(lease: Lease) {
@@ -101,6 +101,10 @@ export class Lease {
   /** In ordered mode: an earlier record of the partition is not done. */
   isBehind = false
   delivery: Delivery | undefined
+  /** In ordered mode: the latest fence of the partition. A reconnect changes it. */
+  fence: number | undefined
+  /** The name of the group, once the application has the record. */
+  group = ''
   readonly #frame: RecordsFrame
   readonly #index: number
   #hasBegun = false
@@ -123,6 +127,7 @@ export class Lease {
     this.source = frame.source ?? ''
     this.sizeBytes = frame.sizesBytes[index] ?? 0
     this.receivedAtMs = nowMs
+    this.fence = frame.fence
     this.#frame = frame
     this.#index = index
   }
@@ -137,11 +142,12 @@ export class Lease {
   }
 
   /** Creates what the application sees. */
-  begin(topicId: string, report: Report): GroupRecord {
+  begin(group: string, topicId: string, report: Report): GroupRecord {
     const settle = (outcome: Outcome): void => {
       if (this.settle(outcome)) report([this])
     }
     this.#hasBegun = true
+    this.group = group
     return Object.assign(new RecordHandle(this), this.#frame.records[this.#index] as SynodRecord, {
       topicId,
       attempt: this.attempt,
@@ -166,7 +172,7 @@ export class Lease {
   checkOutputs(): void {
     if (this.outputs !== undefined && [...this.outputs.values()].some(({ state }) => state === 'running'))
       throw new Error(
-        `The output of record ${this.id} is not stored yet. Await \`produce\` before the record is done.`,
+        `The output of record ${this.id} is not stored yet. Await \`produce\` and \`transact\` before the record is done.`,
       )
   }
 

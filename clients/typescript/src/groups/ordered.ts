@@ -194,6 +194,7 @@ export class OrderedMode implements Mode {
       this.#loseToOther(partition)
     partition.state = 'owned'
     partition.fence = fence
+    for (const lease of partition.open) lease.fence = fence
     partition.source = source
     partition.nextOffset = Math.max(partition.nextOffset, nextOffset)
     this.#flush(partition, nextOffset)

@@ -58,6 +58,9 @@ class Lease:
         self.attempt: int = record.head.get("attempt", 1)
         self.source: str = frame.members["source"]
         self.fence: int | None = frame.members.get("fence")
+        """In ordered mode: the latest fence of the partition. A reconnect changes it."""
+        self.group = ""
+        """The name of the group, once the application has the record."""
         self.delivery: str = frame.members.get("delivery", "")
         """In a queue: the token that acks name."""
         self.id = f"{self.partition}@{self.offset}"

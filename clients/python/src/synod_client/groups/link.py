@@ -83,6 +83,7 @@ class Link:
         self.lease = 0.0
         self.time_limit = math.inf
         self.topic_id = ""
+        self.group = membership.group
         self.silent_since: float | None = None
         """Without a subscription: when the last one was last heard."""
         self._brokers = brokers

@@ -191,6 +191,8 @@ class OrderedMode:
         ):
             self._lose_to_other(partition)
         partition.state, partition.fence, partition.source = "owned", fence, source
+        for lease in partition.open:
+            lease.fence = fence
         partition.next_offset = max(partition.next_offset, next_offset)
         self._flush(partition, next_offset)
 

@@ -8,6 +8,7 @@ import dev.synod.client.PermanentFailure;
 import dev.synod.client.ProduceOptions;
 import dev.synod.client.SynodClient;
 import dev.synod.client.SynodProblem;
+import dev.synod.client.Transaction;
 import dev.synod.client.Worker;
 import java.time.Duration;
 import java.util.List;
@@ -128,6 +129,10 @@ final class GroupWorker {
         case "throw" -> raise(argument == null ? "plain" : argument);
         case "block" -> block(durationOf(argument));
         case "produce" -> System.out.println("output " + idOf(record) + " " + produce(record));
+        case "transact" -> {
+          List<GroupRecord> done = records.stream().filter(each -> each.offset() >= record.offset()).toList();
+          System.out.println("output " + idOf(record) + " " + transact(done));
+        }
         default -> {
           settle(record, words[0], durationOf(argument));
           if (!isBatch) {
@@ -170,6 +175,18 @@ final class GroupWorker {
     } catch (RuntimeException refusal) {
       System.err.println(refusal);
       return "refused";
+    }
+  }
+
+  private String transact(List<GroupRecord> done) {
+    Transaction transaction = new Transaction().done(done);
+    done.forEach(each -> transaction.add(topic + "-out", NewRecord.text(UUID.randomUUID().toString()).withKey(idOf(each))));
+    try {
+      client.transact(transaction);
+      return "stored";
+    } catch (RuntimeException refusal) {
+      System.err.println(refusal);
+      return refusal instanceof SynodProblem problem ? problem.code() : "refused";
     }
   }
 

@@ -27,6 +27,9 @@ final class Lease {
   /** Null in queue mode. */
   final Long fence;
 
+  /** The latest fence of the partition. A reconnect changes it. */
+  Long currentFence;
+
   /** Null until the application has got the record. */
   Job job;
 
@@ -63,6 +66,7 @@ final class Lease {
     this.attempt = attempt;
     this.source = header.get("source").getAsString();
     this.fence = header.has("fence") ? header.get("fence").getAsLong() : null;
+    this.currentFence = fence;
     this.receivedAtMs = nowMs;
   }
 

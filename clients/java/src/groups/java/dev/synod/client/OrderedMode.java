@@ -248,6 +248,7 @@ final class OrderedMode implements ConsumerMode {
     discardBuffer(partition);
     partition.state = State.OWNED;
     partition.fence = fence;
+    partition.open.forEach(lease -> lease.currentFence = fence);
     partition.source = source;
     partition.nextOffset = Math.max(partition.nextOffset, nextOffset);
     flush(partition, nextOffset);

@@ -42,7 +42,7 @@ final class QueueMode implements ConsumerMode {
 
   /** Records that share one lease. */
   static final class Delivery {
-    private final String token;
+    final String token;
     private final Set<Lease> unsettled = new LinkedHashSet<>();
     private long leaseMs;
     private long extendedAtMs;

@@ -100,6 +100,10 @@ public final class NewRecord {
     return with("expectedKeyOffset", GSON.toJsonTree(offset));
   }
 
+  NewRecord inTopic(String topic) {
+    return with("topic", GSON.toJsonTree(topic));
+  }
+
   private NewRecord with(String name, JsonElement member) {
     JsonObject changed = head.deepCopy();
     changed.add(name, member);

@@ -128,6 +128,11 @@ public final class SynodClient implements AutoCloseable {
     return store(topic, records.size(), request, options, this::postBatch);
   }
 
+  /** Applies all of the transaction or nothing. Throws {@code delivery-lost} if this worker no longer holds one of its inputs. */
+  public List<Receipt> transact(Transaction transaction) {
+    return transaction.run(this::postBatch);
+  }
+
   /**
    * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again with
    * the same key and the same records in the same order stores only what is missing; do that after any error. Records with
