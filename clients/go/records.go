@@ -127,7 +127,7 @@ type NewRecord struct {
 }
 
 type newRecordHead struct {
-	Topic string `json:"topic,omitempty"`
+	Topic             string            `json:"topic,omitempty"`
 	Key               *string           `json:"key,omitempty"`
 	Headers           map[string]string `json:"headers,omitempty"`
 	Partition         *int              `json:"partition,omitempty"`

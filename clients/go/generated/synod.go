@@ -83,6 +83,7 @@ func (e BrokerState) Valid() bool {
 // Defines values for ErrorCode.
 const (
 	ErrorCodeBatchTooLarge          ErrorCode = "batch-too-large"
+	ErrorCodeDeliveryLost           ErrorCode = "delivery-lost"
 	ErrorCodeDiskFull               ErrorCode = "disk-full"
 	ErrorCodeDraining               ErrorCode = "draining"
 	ErrorCodeEtagMismatch           ErrorCode = "etag-mismatch"
@@ -139,11 +140,14 @@ const (
 	ErrorCodeTooManyGroups          ErrorCode = "too-many-groups"
 	ErrorCodeTooManyMembers         ErrorCode = "too-many-members"
 	ErrorCodeTooManyPartitions      ErrorCode = "too-many-partitions"
+	ErrorCodeTooManyTransactions    ErrorCode = "too-many-transactions"
 	ErrorCodeTopicClosed            ErrorCode = "topic-closed"
 	ErrorCodeTopicConfigDiffers     ErrorCode = "topic-config-differs"
 	ErrorCodeTopicDeleted           ErrorCode = "topic-deleted"
 	ErrorCodeTopicFull              ErrorCode = "topic-full"
 	ErrorCodeTopicNotFound          ErrorCode = "topic-not-found"
+	ErrorCodeTransactionBusy        ErrorCode = "transaction-busy"
+	ErrorCodeTransactionEnded       ErrorCode = "transaction-ended"
 	ErrorCodeUnauthenticated        ErrorCode = "unauthenticated"
 	ErrorCodeUnknownField           ErrorCode = "unknown-field"
 	ErrorCodeUnknownParameter       ErrorCode = "unknown-parameter"
@@ -157,6 +161,8 @@ const (
 func (e ErrorCode) Valid() bool {
 	switch e {
 	case ErrorCodeBatchTooLarge:
+		return true
+	case ErrorCodeDeliveryLost:
 		return true
 	case ErrorCodeDiskFull:
 		return true
@@ -270,6 +276,8 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeTooManyPartitions:
 		return true
+	case ErrorCodeTooManyTransactions:
+		return true
 	case ErrorCodeTopicClosed:
 		return true
 	case ErrorCodeTopicConfigDiffers:
@@ -279,6 +287,10 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeTopicFull:
 		return true
 	case ErrorCodeTopicNotFound:
+		return true
+	case ErrorCodeTransactionBusy:
+		return true
+	case ErrorCodeTransactionEnded:
 		return true
 	case ErrorCodeUnauthenticated:
 		return true
@@ -1064,6 +1076,21 @@ func (e TopicConfigChangePartitioner) Valid() bool {
 	case TopicConfigChangePartitionerCrc32:
 		return true
 	case TopicConfigChangePartitionerMurmur2:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionSettlementRest.
+const (
+	TransactionSettlementRestDone TransactionSettlementRest = "done"
+)
+
+// Valid indicates whether the value is a known member of the TransactionSettlementRest enum.
+func (e TransactionSettlementRest) Valid() bool {
+	switch e {
+	case TransactionSettlementRestDone:
 		return true
 	default:
 		return false
@@ -4085,6 +4112,9 @@ type TopicConfig struct {
 	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs int64 `json:"dedupWindowMs"`
 
+	// KafkaSettings What Kafka clients have set, as `name=value` with spaces in between. null: none.
+	KafkaSettings *string `json:"kafkaSettings"`
+
 	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
 	KeyIndex bool `json:"keyIndex"`
 
@@ -4144,6 +4174,9 @@ type TopicConfigChange struct {
 
 	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs *int64 `json:"dedupWindowMs,omitempty"`
+
+	// KafkaSettings What Kafka clients have set, as `name=value` with spaces in between. null: none.
+	KafkaSettings *string `json:"kafkaSettings,omitempty"`
 
 	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
 	KeyIndex *bool `json:"keyIndex,omitempty"`
@@ -4283,6 +4316,72 @@ type TopicTotals struct {
 	// Topics The number of topics.
 	Topics int64 `json:"topics"`
 }
+
+// Transaction defines model for Transaction.
+type Transaction struct {
+	Records *[]TransactionRecord     `json:"records,omitempty"`
+	Settle  *[]TransactionSettlement `json:"settle,omitempty"`
+}
+
+// TransactionRecord A RecordInput with its topic, and without a condition.
+type TransactionRecord struct {
+	// Base64 Instead of `value`: any bytes, in base64.
+	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+	ContentType *string `json:"contentType,omitempty"`
+
+	// Headers Names keep their case.
+	Headers *map[string]string `json:"headers,omitempty"`
+
+	// HeadersBase64 More headers, with values of any bytes in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// Key Records with the same key stay in one partition, in order.
+	Key *string `json:"key,omitempty"`
+
+	// KeyBase64 Instead of `key`: any bytes, in base64.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Partition The partition number, starting at 0.
+	Partition *int64 `json:"partition,omitempty"`
+
+	// Text Instead of `value`: a string.
+	Text *string `json:"text,omitempty"`
+
+	// Timestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	Timestamp *time.Time `json:"timestamp,omitempty"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+
+	// Value Any JSON; kept byte for byte.
+	Value interface{} `json:"value,omitempty"`
+}
+
+// TransactionSettlement Set `delivery`, and `done` or `rest`. The member of an ordered group sets `fence` and `done` instead, with the next records of one partition.
+type TransactionSettlement struct {
+	// Delivery An opaque token for records that were leased together. At most 200 characters.
+	Delivery *string `json:"delivery,omitempty"`
+
+	// Done The records to acknowledge.
+	Done *[]string `json:"done,omitempty"`
+
+	// Fence Grows whenever a partition of an ordered group changes hands.
+	Fence *int64 `json:"fence,omitempty"`
+
+	// Group The name of a consumer group.
+	Group string `json:"group"`
+
+	// Rest Instead of `done`: all records of the delivery that are not settled yet.
+	Rest *TransactionSettlementRest `json:"rest,omitempty"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
+// TransactionSettlementRest Instead of `done`: all records of the delivery that are not settled yet.
+type TransactionSettlementRest string
 
 // Trim defines model for Trim.
 type Trim struct {
@@ -5364,6 +5463,12 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// RunTransactionParams defines parameters for RunTransaction.
+type RunTransactionParams struct {
+	// IdempotencyKey Makes retries of this request by this caller safe for 10 minutes.
+	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+}
+
 // AlterClusterApplicationMergePatchPlusJSONRequestBody defines body for AlterCluster for application/merge-patch+json ContentType.
 type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 
@@ -5423,6 +5528,9 @@ type MoveReplicasJSONRequestBody = Replicas
 
 // TrimPartitionJSONRequestBody defines body for TrimPartition for application/json ContentType.
 type TrimPartitionJSONRequestBody = Trim
+
+// RunTransactionJSONRequestBody defines body for RunTransaction for application/json ContentType.
+type RunTransactionJSONRequestBody = Transaction
 
 // Getter for additional properties for Problem. Returns the specified
 // element and whether it was found
@@ -6489,6 +6597,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunTransactionWithBody Append to several topics and acknowledge their input, all or nothing
+	//
+	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+	RunTransactionWithBody(ctx context.Context, params *RunTransactionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunTransaction Append to several topics and acknowledge their input, all or nothing
+	//
+	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+	RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// WhoAmI Show the caller, its grants and its limits
 	//
@@ -8264,6 +8390,44 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, par
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunTransactionWithBody Append to several topics and acknowledge their input, all or nothing
+//
+// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+func (c *Client) RunTransactionWithBody(ctx context.Context, params *RunTransactionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunTransactionRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunTransaction Append to several topics and acknowledge their input, all or nothing
+//
+// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+func (c *Client) RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunTransactionRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -14048,6 +14212,61 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 	return req, nil
 }
 
+// NewRunTransactionRequest calls the generic RunTransaction builder with application/json body
+func NewRunTransactionRequest(server string, params *RunTransactionParams, body RunTransactionJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRunTransactionRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewRunTransactionRequestWithBody constructs an http.Request for the RunTransaction method, with any body, and a specified content type
+func NewRunTransactionRequestWithBody(server string, params *RunTransactionParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/transactions")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewWhoAmIRequest constructs an http.Request for the WhoAmI method
 func NewWhoAmIRequest(server string) (*http.Request, error) {
 	var err error
@@ -15036,6 +15255,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
+
+	// RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
+	//
+	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+	RunTransactionWithBodyWithResponse(ctx context.Context, params *RunTransactionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error)
+
+	// RunTransactionWithResponse Append to several topics and acknowledge their input, all or nothing
+	//
+	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+	RunTransactionWithResponse(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error)
 
 	// WhoAmIWithResponse Show the caller, its grants and its limits
 	//
@@ -19233,6 +19470,61 @@ func (r StreamTopicResponse) ContentType() string {
 	return ""
 }
 
+// RunTransactionResponse200Headers the declared response headers of an HTTP 200 response for RunTransaction
+type RunTransactionResponse200Headers struct {
+	IdempotencyReplayed *string
+}
+
+type RunTransactionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *BatchReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RunTransactionResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RunTransactionResponse) GetJSON200() *BatchReceipt {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RunTransactionResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RunTransactionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RunTransactionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RunTransactionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RunTransactionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type WhoAmIResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -20833,6 +21125,36 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseStreamTopicResponse(rsp)
+}
+
+// RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
+//
+// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+func (c *ClientWithResponses) RunTransactionWithBodyWithResponse(ctx context.Context, params *RunTransactionParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error) {
+	rsp, err := c.RunTransactionWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunTransactionResponse(rsp)
+}
+
+// RunTransactionWithResponse Append to several topics and acknowledge their input, all or nothing
+//
+// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
+func (c *ClientWithResponses) RunTransactionWithResponse(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error) {
+	rsp, err := c.RunTransaction(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunTransactionResponse(rsp)
 }
 
 // WhoAmIWithResponse Show the caller, its grants and its limits
@@ -24494,6 +24816,52 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 			headers.Location = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRunTransactionResponse parses an HTTP response from a RunTransactionWithResponse call
+func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RunTransactionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest BatchReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RunTransactionResponse200Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

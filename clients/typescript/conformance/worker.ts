@@ -68,7 +68,11 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
     if (command === 'throw') throw THROWN[argument ?? 'plain']!()
     if (command === 'block') block(Number(argument))
     else if (command === 'produce') await produce(record)
-    else if (command === 'transact') await transact(id, records.filter(({ offset }) => offset >= record.offset))
+    else if (command === 'transact')
+      await transact(
+        id,
+        records.filter(({ offset }) => offset >= record.offset),
+      )
     else {
       if (command === 'done') record.done()
       else if (command === 'release')

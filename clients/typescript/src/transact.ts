@@ -30,9 +30,11 @@ export async function transact(
   const outputs = inputs.map((input) => (Lease.of(input).outputs ??= new Map()))
   for (const each of outputs) each.set(TRANSACTION, { request: body, state: 'running' })
   const request = { method: 'POST', path: '/v1/transactions', headers, body }
-  const { results } = await callJson<{ results: readonly Receipt[] }>(brokers, request, options).finally(() => {
-    for (const each of outputs) each.delete(TRANSACTION)
-  })
+  const { results } = await callJson<{ results: readonly Receipt[] }>(brokers, request, options).finally(
+    () => {
+      for (const each of outputs) each.delete(TRANSACTION)
+    },
+  )
   // The group knows it already. The worker's broker does not, and would go on counting the records as held.
   for (const input of inputs) input.done()
   return results

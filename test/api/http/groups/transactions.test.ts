@@ -56,7 +56,7 @@ test('POST /v1/transactions', async (suite) => {
         value: index,
       }))
       const { body } = await run({ records }).expect(200)
-      assert.deepEqual(pluck(body.results, 'topic'), pluck(records, 'topic'))
+      assert.deepEqual(pluck(body.results as typeof records, 'topic'), pluck(records, 'topic'))
       for (const [index, { topic, partition, offset }] of body.results.entries())
         await api
           .get(`/v1/topics/${topic}/partitions/${partition}/records/${offset}`)
@@ -236,7 +236,7 @@ test('POST /v1/transactions', async (suite) => {
       )
       const own = { records: [{ topic: a, key: 'ada' }] }
       for (const [offset, send] of [forAda, forA].entries())
-        assert.deepEqual(pluck((await send(own).expect(200)).body.results, 'offset'), [offset])
+        assert.equal((await send(own).expect(200)).body.results[0].offset, offset)
       const worker = await keyWith(`read:${input}`, 'join:g')
       await worker({ settle }).expect(fields({ results: [] }))
     },
