@@ -3109,6 +3109,113 @@ components:
       required:
         - records
       additionalProperties: false
+    Transaction:
+      type: object
+      properties:
+        records:
+          type: array
+          items:
+            $ref: "#/components/schemas/TransactionRecord"
+          maxItems: 1000
+        settle:
+          type: array
+          items:
+            $ref: "#/components/schemas/TransactionSettlement"
+          maxItems: 1000
+      additionalProperties: false
+    TransactionRecord:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        key:
+          type: string
+          description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
+        value:
+          description: Any JSON; kept byte for byte.
+        text:
+          type: string
+          description: "Instead of `value`: a string."
+        base64:
+          type: string
+          description: "Instead of `value`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: Names keep their case.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - topic
+      additionalProperties: false
+      description: A RecordInput with its topic, and without a condition.
+    TransactionSettlement:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        group:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        delivery:
+          type: string
+          description: An opaque token for records that were leased together. At most 200 characters.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+        done:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: The records to acknowledge.
+        rest:
+          type: string
+          enum:
+            - done
+          description: "Instead of `done`: all records of the delivery that are not settled yet."
+      required:
+        - topic
+        - group
+      additionalProperties: false
+      description: Set `delivery`, and `done` or `rest`. The member of an ordered group sets `fence` and `done` instead, with the next records of one partition.
     Page:
       type: object
       properties:
@@ -6978,18 +7085,18 @@ components:
         description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
       required: false
       description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-    ETag:
-      schema:
-        type: string
-        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-      required: true
-      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
     Idempotency-Replayed:
       schema:
         type: string
         description: "`true` if an earlier request with this key was already stored."
       required: false
       description: "`true` if an earlier request with this key was already stored."
+    ETag:
+      schema:
+        type: string
+        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+      required: true
+      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
     Cache-Control:
       schema:
         type: string
@@ -7611,6 +7718,79 @@ paths:
           headers:
             Location:
               $ref: "#/components/headers/Location"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/transactions:
+    post:
+      operationId: runTransaction
+      tags:
+        - records
+      summary: Append to several topics and acknowledge their input, all or nothing
+      description: Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - group-not-found
+        - invalid-delivery
+        - delivery-lost
+        - offset-out-of-range
+        - replica-behind
+        - transaction-ended
+        - transaction-busy
+        - transactions-disabled
+        - too-many-transactions
+        - too-many-partitions
+        - idempotency-key-reused
+        - key-required
+        - key-misplaced
+        - record-too-large
+        - topic-closed
+        - topic-full
+        - disk-full
+        - not-enough-in-sync
+        - upgrade-unfinished
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[\x21-\x7e]{1,255}$
+            description: Makes retries of this request by this caller safe for 10 minutes.
+          required: false
+          description: Makes retries of this request by this caller safe for 10 minutes.
+          name: idempotency-key
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              records:
+                - topic: invoices
+                  key: "7"
+                  value:
+                    amount: 12
+                - topic: mail
+                  text: Thank you
+            schema:
+              $ref: "#/components/schemas/Transaction"
+      responses:
+        "200":
+          description: Committed.
+          headers:
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BatchReceipt"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/records:

@@ -148,6 +148,7 @@ const (
 	ErrorCodeTopicNotFound          ErrorCode = "topic-not-found"
 	ErrorCodeTransactionBusy        ErrorCode = "transaction-busy"
 	ErrorCodeTransactionEnded       ErrorCode = "transaction-ended"
+	ErrorCodeTransactionsDisabled   ErrorCode = "transactions-disabled"
 	ErrorCodeUnauthenticated        ErrorCode = "unauthenticated"
 	ErrorCodeUnknownField           ErrorCode = "unknown-field"
 	ErrorCodeUnknownParameter       ErrorCode = "unknown-parameter"
@@ -291,6 +292,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeTransactionBusy:
 		return true
 	case ErrorCodeTransactionEnded:
+		return true
+	case ErrorCodeTransactionsDisabled:
 		return true
 	case ErrorCodeUnauthenticated:
 		return true
@@ -4133,7 +4136,7 @@ type TopicConfig struct {
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner TopicConfigPartitioner `json:"partitioner"`
 
-	// RecordBytesMax The largest record: key, value and headers together.
+	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
 	RecordBytesMax int64 `json:"recordBytesMax"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
@@ -4144,6 +4147,9 @@ type TopicConfig struct {
 
 	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
 	TombstoneMs int64 `json:"tombstoneMs"`
+
+	// Transactions Whether transactions may write to the topic. An open one delays all readers of its partitions.
+	Transactions bool `json:"transactions"`
 }
 
 // TopicConfigCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
@@ -4196,7 +4202,7 @@ type TopicConfigChange struct {
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
 
-	// RecordBytesMax The largest record: key, value and headers together.
+	// RecordBytesMax The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.
 	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
 	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
@@ -4207,6 +4213,9 @@ type TopicConfigChange struct {
 
 	// TombstoneMs How long compaction keeps a tombstone at least, so that readers learn of it.
 	TombstoneMs *int64 `json:"tombstoneMs,omitempty"`
+
+	// Transactions Whether transactions may write to the topic. An open one delays all readers of its partitions.
+	Transactions *bool `json:"transactions,omitempty"`
 }
 
 // TopicConfigChangeCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
@@ -6559,7 +6568,7 @@ type ClientInterface interface {
 
 	// TrimPartitionWithBody Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6568,7 +6577,7 @@ type ClientInterface interface {
 
 	// TrimPartition Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -8311,7 +8320,7 @@ func (c *Client) MoveReplicas(ctx context.Context, topic TopicPath, partition Pa
 
 // TrimPartitionWithBody Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8330,7 +8339,7 @@ func (c *Client) TrimPartitionWithBody(ctx context.Context, topic TopicPath, par
 
 // TrimPartition Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -15213,7 +15222,7 @@ type ClientWithResponsesInterface interface {
 
 	// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -15222,7 +15231,7 @@ type ClientWithResponsesInterface interface {
 
 	// TrimPartitionWithResponse Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -21054,7 +21063,7 @@ func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topi
 
 // TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21069,7 +21078,7 @@ func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Cont
 
 // TrimPartitionWithResponse Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

@@ -1,6 +1,7 @@
 import { hasCode, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { GroupRef, TransactionAck } from '../../services/groups/port/groups.ts'
+import { requireWritableTopic } from '../../services/log/port/log.ts'
 import type { TransactionRef } from '../../services/log/port/transaction.ts'
 import {
   TRANSACTION_LIMITS,
@@ -129,6 +130,7 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
   const plans: TopicPlan[] = []
   for (const [name, indexes] of indexesByTopic) {
     const topic = await findOrCreateTopic(caller, name)
+    requireWritableTopic(topic, true)
     // The plan would name the record by its place among those of its topic.
     for (const index of indexes) checkRecord(caller, topic, records[index]!.draft, index)
     const plan = planAppend(

@@ -7,6 +7,7 @@ import { invariant } from '../../base/invariant.ts'
 import {
   isScan,
   readableEnd,
+  requireWritableTopic,
   type KafkaProducer,
   type AppendReceipt,
   type AppendRequest,
@@ -80,13 +81,7 @@ export class PartitionLog implements Log {
     { topic, partition, records, idempotency, expectedOffset, transaction, acks, holder }: AppendRequest,
     callOf?: (batch: Buffer, timeoutMs: number) => readonly [Call<unknown, AppendReceipt>, unknown],
   ): Promise<AppendReceipt> {
-    if (topic.config.closed) {
-      throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
-        hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
-      })
-    }
-    if (transaction !== undefined && !topic.config.transactions)
-      throw new SynodError('transactions-disabled', `Topic '${topic.name}' takes no part in transactions.`)
+    requireWritableTopic(topic, transaction !== undefined)
     const batch =
       'fields' in records
         ? encodeSpans({ appendedAtMs: 0, idempotency, expectedOffset, transaction }, records)

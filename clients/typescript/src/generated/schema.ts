@@ -120,6 +120,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/transactions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Append to several topics and acknowledge their input, all or nothing
+         * @description Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
+         */
+        post: operations["runTransaction"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/partitions/{partition}/records": {
         parameters: {
             query?: never;
@@ -3245,6 +3265,81 @@ export interface components {
         Batch: {
             records: components["schemas"]["RecordInput"][];
         };
+        Transaction: {
+            records?: components["schemas"]["TransactionRecord"][];
+            settle?: components["schemas"]["TransactionSettlement"][];
+        };
+        /** @description A RecordInput with its topic, and without a condition. */
+        TransactionRecord: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @description Records with the same key stay in one partition, in order. */
+            key?: string;
+            /** @description Instead of `key`: any bytes, in base64. */
+            keyBase64?: string;
+            /** @description Any JSON; kept byte for byte. */
+            value?: unknown;
+            /** @description Instead of `value`: a string. */
+            text?: string;
+            /** @description Instead of `value`: any bytes, in base64. */
+            base64?: string;
+            /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
+            contentType?: string;
+            /**
+             * @description Names keep their case.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description More headers, with values of any bytes in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp. Readers see it, but the broker does not use it.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp?: string;
+        };
+        /** @description Set `delivery`, and `done` or `rest`. The member of an ordered group sets `fence` and `done` instead, with the next records of one partition. */
+        TransactionSettlement: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            group: string;
+            /** @description An opaque token for records that were leased together. At most 200 characters. */
+            delivery?: string;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence?: number;
+            /** @description The records to acknowledge. */
+            done?: string[];
+            /**
+             * @description Instead of `done`: all records of the delivery that are not settled yet.
+             * @enum {string}
+             */
+            rest?: "done";
+        };
         Page: {
             records: components["schemas"]["Record"][];
             /**
@@ -5467,10 +5562,10 @@ export interface components {
         "Synod-Leader": string;
         /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
         "Record-Slot": string;
-        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-        ETag: string;
         /** @description `true` if an earlier request with this key was already stored. */
         "Idempotency-Replayed": string;
+        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+        ETag: string;
         "Cache-Control": string;
         "Record-Offset": string;
         "Record-Partition": string;
@@ -5946,6 +6041,52 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    runTransaction: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Makes retries of this request by this caller safe for 10 minutes. */
+                "idempotency-key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "records": [
+                 *         {
+                 *           "topic": "invoices",
+                 *           "key": "7",
+                 *           "value": {
+                 *             "amount": 12
+                 *           }
+                 *         },
+                 *         {
+                 *           "topic": "mail",
+                 *           "text": "Thank you"
+                 *         }
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Transaction"];
+            };
+        };
+        responses: {
+            /** @description Committed. */
+            200: {
+                headers: {
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["BatchReceipt"];
+                };
             };
             default: components["responses"]["Problem"];
         };

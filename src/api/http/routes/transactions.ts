@@ -96,6 +96,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = produceEndpoint({
       'replica-behind',
       'transaction-ended',
       'transaction-busy',
+      'transactions-disabled',
       'too-many-transactions',
       'too-many-partitions',
       'idempotency-key-reused',

@@ -1,4 +1,5 @@
 import type { Holder } from '../../../base/pools/holder.ts'
+import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, TextOrBytes } from './record.ts'
 import type { RecordSpans } from './record-spans.ts'
@@ -187,3 +188,14 @@ export type LogPosition =
     }
 
 export const NO_RECORD = -1
+
+/** Errors: 'topic-closed', 'transactions-disabled'. */
+export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
+  if (topic.config.closed) {
+    throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
+      hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
+    })
+  }
+  if (isTransactional && !topic.config.transactions)
+    throw new SynodError('transactions-disabled', `Topic '${topic.name}' takes no part in transactions.`)
+}

@@ -180,7 +180,9 @@ test('POST /v1/transactions', async (suite) => {
       .patch(`/v1/topics/${b}`)
       .send({ config: { recordBytesMax: 1_024 } })
       .expect(200)
+    await shared.topics.add('plain', 1, { transactions: false })
     const cases = [
+      ['transactions-disabled', { records: [good, { topic: 'plain' }] }],
       ['invalid-field', {}],
       ['unknown-field', { record: [good] }],
       ['invalid-field', { records: [{ text: 'x' }] }],
