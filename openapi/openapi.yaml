@@ -2753,7 +2753,13 @@ components:
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         keyIndex:
           type: boolean
-          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
+        keyPlacement:
+          type: string
+          enum:
+            - checked
+            - free
+          description: With `free`, a compacted topic accepts any key in any partition, and so has no key index.
         kafkaSettings:
           type:
             - string
@@ -2782,6 +2788,7 @@ components:
         - dedupWindowCount
         - partitioner
         - keyIndex
+        - keyPlacement
         - kafkaSettings
         - transactions
         - closed
@@ -3061,7 +3068,13 @@ components:
           description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         keyIndex:
           type: boolean
-          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+          description: Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
+        keyPlacement:
+          type: string
+          enum:
+            - checked
+            - free
+          description: With `free`, a compacted topic accepts any key in any partition, and so has no key index.
         kafkaSettings:
           type:
             - string

@@ -989,6 +989,24 @@ func (e TopicConfigCleanup) Valid() bool {
 	}
 }
 
+// Defines values for TopicConfigKeyPlacement.
+const (
+	TopicConfigKeyPlacementChecked TopicConfigKeyPlacement = "checked"
+	TopicConfigKeyPlacementFree    TopicConfigKeyPlacement = "free"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigKeyPlacement enum.
+func (e TopicConfigKeyPlacement) Valid() bool {
+	switch e {
+	case TopicConfigKeyPlacementChecked:
+		return true
+	case TopicConfigKeyPlacementFree:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TopicConfigOnFull.
 const (
 	TopicConfigOnFullReject TopicConfigOnFull = "reject"
@@ -1043,6 +1061,24 @@ func (e TopicConfigChangeCleanup) Valid() bool {
 	case TopicConfigChangeCleanupDelete:
 		return true
 	case TopicConfigChangeCleanupNone:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TopicConfigChangeKeyPlacement.
+const (
+	TopicConfigChangeKeyPlacementChecked TopicConfigChangeKeyPlacement = "checked"
+	TopicConfigChangeKeyPlacementFree    TopicConfigChangeKeyPlacement = "free"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigChangeKeyPlacement enum.
+func (e TopicConfigChangeKeyPlacement) Valid() bool {
+	switch e {
+	case TopicConfigChangeKeyPlacementChecked:
+		return true
+	case TopicConfigChangeKeyPlacementFree:
 		return true
 	default:
 		return false
@@ -4118,8 +4154,11 @@ type TopicConfig struct {
 	// KafkaSettings What Kafka clients have set, as `name=value` with spaces in between. null: none.
 	KafkaSettings *string `json:"kafkaSettings"`
 
-	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
 	KeyIndex bool `json:"keyIndex"`
+
+	// KeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+	KeyPlacement TopicConfigKeyPlacement `json:"keyPlacement"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs int64 `json:"maxLagMs"`
@@ -4155,6 +4194,9 @@ type TopicConfig struct {
 // TopicConfigCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigCleanup string
 
+// TopicConfigKeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+type TopicConfigKeyPlacement string
+
 // TopicConfigOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigOnFull string
 
@@ -4184,8 +4226,11 @@ type TopicConfigChange struct {
 	// KafkaSettings What Kafka clients have set, as `name=value` with spaces in between. null: none.
 	KafkaSettings *string `json:"kafkaSettings,omitempty"`
 
-	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index.
+	// KeyIndex Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.
 	KeyIndex *bool `json:"keyIndex,omitempty"`
+
+	// KeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+	KeyPlacement *TopicConfigChangeKeyPlacement `json:"keyPlacement,omitempty"`
 
 	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs *int64 `json:"maxLagMs,omitempty"`
@@ -4220,6 +4265,9 @@ type TopicConfigChange struct {
 
 // TopicConfigChangeCleanup `delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.
 type TopicConfigChangeCleanup string
+
+// TopicConfigChangeKeyPlacement With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+type TopicConfigChangeKeyPlacement string
 
 // TopicConfigChangeOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigChangeOnFull string

@@ -6,12 +6,12 @@ import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
-import { busiestLeader, call, createTopic, json } from '../api.ts'
+import { call, createTopic, json } from '../api.ts'
 
 const RECORDS = 300
 const PATIENCE_MS = 90_000
 
-test('workers copy a topic to two others exactly once, although they fail and leaders are killed', async (t) => {
+test('workers copy a topic to two others exactly once, although they fail and each broker is killed', async (t) => {
   const cluster = await startDev(t)
   const urls = cluster.brokers().map(({ url }) => url)
   const client = createSynodClient(urls, { WebSocket, onWarning: () => undefined })
@@ -50,9 +50,12 @@ test('workers copy a topic to two others exactly once, although they fail and le
     workers.push(client.workBatch('input', options, copy), client.workBatch('input', options, copy))
   }
 
-  for (const [step, topic] of ['ordered-a', '_synod.transactions'].entries()) {
-    await within(PATIENCE_MS, () => assert.ok(committed > 60 + 180 * step))
-    cluster.kill(await within(PATIENCE_MS, () => busiestLeader(urls[0]!, topic)))
+  // This reaches the workers' broker, and the leaders of all partitions and shards.
+  for (const [step, { id }] of cluster.brokers().entries()) {
+    await within(PATIENCE_MS, () =>
+      assert.ok(committed > 60 + 120 * step, `${committed} records are copied.`),
+    )
+    cluster.kill(id)
   }
   for (const group of GROUP_MODES)
     await within(PATIENCE_MS, async () => {

@@ -3041,8 +3041,13 @@ export interface components {
              * @enum {string}
              */
             partitioner: "crc32" | "murmur2";
-            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
+            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex: boolean;
+            /**
+             * @description With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+             * @enum {string}
+             */
+            keyPlacement: "checked" | "free";
             /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
             kafkaSettings: string | null;
             /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
@@ -3242,8 +3247,13 @@ export interface components {
              * @enum {string}
              */
             partitioner?: "crc32" | "murmur2";
-            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic always has the index. */
+            /** @description Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`. */
             keyIndex?: boolean;
+            /**
+             * @description With `free`, a compacted topic accepts any key in any partition, and so has no key index.
+             * @enum {string}
+             */
+            keyPlacement?: "checked" | "free";
             /** @description What Kafka clients have set, as `name=value` with spaces in between. null: none. */
             kafkaSettings?: string | null;
             /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
