@@ -46,7 +46,9 @@ def _settlements_of(inputs: Sequence[GroupRecord]) -> list[dict[str, Any]]:
     for record in inputs:
         lease = record._lease
         if lease.outcome is not None:
-            raise RuntimeError(f"Record {lease.id} is already finished, so a transaction cannot acknowledge it.")
+            raise RuntimeError(
+                f"Record {lease.id} is already finished, so a transaction cannot acknowledge it."
+            )
         claim = (record.topic, lease.group, lease.delivery or None, lease.fence)
         # The position would pass the earlier records too.
         if lease.is_behind and claim not in ids:

@@ -30,7 +30,9 @@ class GroupRecord(Record):
     _settle: Callable[[Lease, Outcome], object] = field(repr=False, compare=False)
 
     @classmethod
-    def of_lease(cls, lease: Lease, group: str, topic_id: str, settle: Callable[[Lease, Outcome], object]) -> Self:
+    def of_lease(
+        cls, lease: Lease, group: str, topic_id: str, settle: Callable[[Lease, Outcome], object]
+    ) -> Self:
         """Raises SynodError if Python cannot decode the record."""
         record = lease.record.decoded()
         lease.group = group
