@@ -34,6 +34,8 @@ interface DerivedSettings {
     readonly checkpointEntries?: number
     readonly reloadMs?: number
     readonly groupIdleMs?: number
+    /** The time between two inquiries about open transactions. */
+    readonly transactionSweepMs?: number
   }
 }
 

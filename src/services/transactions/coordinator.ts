@@ -1,6 +1,5 @@
 import type { Clock } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
-import { Ticker } from '../../base/time/ticker.ts'
 import { Waiters } from '../../base/time/waiters.ts'
 import { notLeader } from '../../replication/errors.ts'
 import type { MachineGroup } from '../../replication/hosting/machine-group.ts'
@@ -19,8 +18,6 @@ const MARKERS_WAIT_MS = 2_000
 const CHECK_MS = 250
 /** A successor continues from the time of the last entry, so without ticks each leader change would restart a timeout. */
 const TICK_GAP_MS_MAX = 5_000
-/** Each entry forgets the ids that are due, so a tick is needed only in a quiet shard. */
-const EXPIRY_CHECK_MS = 60_000
 
 export interface CoordinatorTools {
   readonly clock: Clock
@@ -45,7 +42,6 @@ export class TransactionCoordinator {
   /** The serials whose `done` has failed. */
   readonly #undone = new Set<number>()
   readonly #check: Alarm
-  readonly #expiryCheck: Ticker
   #isCheckDue = false
   #isTicking = false
   #stoppedAtMs = Infinity
@@ -57,10 +53,6 @@ export class TransactionCoordinator {
     this.#tools = tools
     this.#time = new ShardTime(tools.clock, machine)
     this.#check = this.#time.alarm(() => this.#checkUnfinished())
-    this.#expiryCheck = new Ticker(tools.clock, EXPIRY_CHECK_MS, async () => {
-      if ((machine.nextExpiryMs ?? Infinity) <= tools.wallMs()) await this.#tick()
-    })
-    this.#expiryCheck.start()
     for (const state of machine.unfinished.values()) if (isEnding(state)) this.#sendMarkers(state)
     this.#scheduleCheck()
   }
@@ -81,7 +73,11 @@ export class TransactionCoordinator {
   stop(): void {
     this.#stoppedAtMs = this.#tools.clock.nowMs()
     this.#time.stop()
-    this.#expiryCheck.stop()
+  }
+
+  /** Each entry forgets the ids that are due, so only a quiet shard needs this. */
+  forgetIdleIds(): void {
+    if ((this.machine.nextExpiryMs ?? Infinity) <= this.#tools.wallMs()) void this.#tick()
   }
 
   /** Resolves once a quorum has confirmed this leader, so that the machine is not stale. Error: 'no-leader'. */

@@ -1,12 +1,9 @@
-import { Ticker } from '../../base/time/ticker.ts'
 import type { Node } from '../../replication/node.ts'
 import { ignoreExpected } from '../groups/coordinator/errors.ts'
 import type { Participant, TransactionRef } from '../log/port/transaction.ts'
 import { isParticipant } from './marker-sender.ts'
 
-/** A transaction is asked about if it was already open at the previous sweep. */
-const SWEEP_MS = 5_000
-/** The others wait for a later sweep. */
+/** In one sweep. The others wait for a later sweep. */
 const ASKED_MAX = 10_000
 const MARKER_MS = 5_000
 
@@ -23,21 +20,20 @@ interface Suspect {
  * coordinator would end it, so it would block the readers of its partition for ever.
  */
 export class Inquiries {
-  readonly ticker: Ticker
   strayCount = 0
-  readonly #node: Pick<Node, 'registry' | 'clock'>
+  readonly #node: Pick<Node, 'registry'>
   readonly #findStrays: FindStrays
   /** The transactions that were open at the last sweep, and the sweep that first saw them or last asked about them. */
   #waitingSince = new Map<string, number>()
   #sweepCount = 0
 
-  constructor(node: Pick<Node, 'registry' | 'clock'>, findStrays: FindStrays) {
+  constructor(node: Pick<Node, 'registry'>, findStrays: FindStrays) {
     this.#node = node
     this.#findStrays = findStrays
-    this.ticker = new Ticker(node.clock, SWEEP_MS, () => this.#sweep())
   }
 
-  async #sweep(): Promise<void> {
+  /** Asks about the transactions that were already open at the previous sweep. */
+  async sweep(): Promise<void> {
     const suspects = this.#suspects()
     if (suspects.length === 0) return
     const isStray = await this.#findStrays(suspects.map(({ transaction }) => transaction))

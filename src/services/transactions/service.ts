@@ -1,5 +1,6 @@
 import type { Metrics } from '../../base/observability/metrics.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
@@ -13,8 +14,12 @@ import type { Transactions } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 import { TRANSACTION_SHARDS, TransactionRouter } from './transaction-router.ts'
 
+const SWEEP_MS = 5_000
+
 interface Given {
-  readonly config: { readonly overrides?: { readonly checkpointEntries?: number } }
+  readonly config: {
+    readonly overrides?: { readonly checkpointEntries?: number; readonly transactionSweepMs?: number }
+  }
   readonly requireWritable: () => void
 }
 
@@ -55,7 +60,11 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       find: async () => placements() ?? (await catchUp().then(placements)) ?? [],
     })
     const inquiries = new Inquiries(node, (transactions) => router.findStrays(transactions))
-    directory.watch(topic.name, () => inquiries.ticker.start())
+    const sweeps = new Ticker(clock, config.overrides?.transactionSweepMs ?? SWEEP_MS, () => {
+      for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
+      return inquiries.sweep()
+    })
+    directory.watch(topic.name, () => sweeps.start())
     const outcomes = { committed: 0, aborted: 0, 'timed-out': 0 }
     const markers = new MarkerSender(node, catchUp)
     setTools({ clock, wallMs, outcomes, markers })
@@ -64,7 +73,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       ports: { transactions },
       provides: {},
       stop() {
-        inquiries.ticker.stop()
+        sweeps.stop()
         markers.stop()
         setTools(undefined)
       },

@@ -3,6 +3,7 @@ import { kafkaIdempotency } from '../../../services/log/port/record.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
 import { produceRulesOf } from '../admin/topic-config.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { ProduceTransaction } from '../transactions/partitions.ts'
 import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 import type { Request, Response } from '../wire/messages.ts'
 import { readBatchHeader, readBatchRecords } from './batch-reader.ts'
@@ -50,10 +51,16 @@ async function startAll(write: Write): Promise<(PartitionOutcome | Promise<Parti
   }))
   const found = (await findPartitions(call, 'produce', named, ({ index }) => index)).flat()
   call.caller.meter.payPartitions(found.length)
+  const transactions =
+    request.transactionalId === null
+      ? undefined
+      : new ProduceTransaction(call, request.transactionalId, found)
   const started: Awaited<ReturnType<typeof startAll>> = []
   for (const { topic, partition, entry, failure } of found) {
     try {
-      started.push(failure ?? (await start(write, topic, partition, entry.records)).outcome)
+      started.push(
+        failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome,
+      )
     } catch (error) {
       started.push(call.failure(error))
       await partitionTurn(call)
@@ -65,10 +72,9 @@ async function startAll(write: Write): Promise<(PartitionOutcome | Promise<Parti
 /** Resolves as soon as the append has begun. */
 async function start(
   { call, admit }: Write,
-  topic: Topic,
-  partition: number,
-  bytes: Buffer | null,
-): Promise<{ readonly outcome: Promise<PartitionOutcome> }> {
+  { topic, partition, bytes }: { topic: Topic; partition: number; bytes: Buffer | null },
+  transactions: ProduceTransaction | undefined,
+): Promise<{ readonly outcome: PartitionOutcome | Promise<PartitionOutcome> }> {
   const sent = readBatchHeader(bytes)
   const { codec, producer } = sent
   const { batchBytesMax, usesAppendTime } = produceRulesOf(topic.config)
@@ -78,8 +84,13 @@ async function start(
       'MESSAGE_TOO_LARGE',
       `The batch has ${byteCount} bytes, and max.message.bytes of topic '${topic.name}' is ${batchBytesMax}.`,
     )
-  if (sent.isTransactional)
-    throw new KafkaError('INVALID_TXN_STATE', 'This producer has no open transaction.')
+  if (sent.isTransactional && transactions === undefined)
+    throw new KafkaError(
+      'INVALID_TXN_STATE',
+      'The batch is transactional, but the request has no transactional id.',
+    )
+  const transaction = sent.isTransactional ? await transactions!.of(producer!) : undefined
+  if (transaction !== undefined && 'errorCode' in transaction) return { outcome: transaction }
   await loadCodec(codec)
   const unpack = () => {
     const records = readBatchRecords(sent)
@@ -89,14 +100,14 @@ async function start(
   const batch = await admit({ topic, partition, byteCount, isCompressed: codec !== 0, unpack })
   const idempotency = producer && kafkaIdempotency(producer.id, producer.epoch, producer.seq)
   const outcome = batch
-    .append(idempotency)
+    .append(idempotency, transaction)
     .finally(batch.end)
     .then(
       ({ baseOffset = -1, appendedAtMs }) => ({
         baseOffset,
         logAppendTimeMs: usesAppendTime ? appendedAtMs : -1,
       }),
-      call.failure,
+      transactions?.appendFailure ?? call.failure,
     )
   return { outcome }
 }

@@ -1,47 +1,22 @@
 import { hasCode } from '../../../base/errors.ts'
-import type { GroupId } from '../../../base/ids.ts'
 import {
   TRANSACTION_LIMITS,
   type ProducerEpoch,
   type TransactionalProducer,
 } from '../../../services/transactions/port/transactions.ts'
+import { ProducerSession } from '../../service/transactions/producer-session.ts'
 import {
   authorizeTransactionalId,
-  groupParticipant,
   transactionalProducer,
-} from '../../service/transactional-ids.ts'
+} from '../../service/transactions/transactional-ids.ts'
 import { KafkaNodes, type KafkaNode } from '../brokers.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
-import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
 
-/** The first version of each API whose clients know PRODUCER_FENCED. Older ones expect INVALID_PRODUCER_EPOCH. */
+/** The first version of each API whose clients know PRODUCER_FENCED. */
 const FENCED_FROM = { init: 4, others: 2 }
 /** From this version on, EndTxn belongs to protocol 2 (KIP-890). */
 const END_RAISES_EPOCH_FROM = 5
-/** A connection usually serves one producer. */
-const SERIALS_MAX = 16
-
-/**
- * The latest transaction that a connection has seen of each id. Under protocol 1 nothing in an EndTxn names its transaction, so
- * a late one would end the next. A client that gives up on a request also leaves its connection, which keeps the old serial.
- */
-class SeenSerials {
-  readonly #serials = new Map<string, number>()
-
-  note(id: string, serial: number): void {
-    this.#serials.delete(id)
-    if (this.#serials.size === SERIALS_MAX) this.#serials.delete(this.#serials.keys().next().value!)
-    this.#serials.set(id, serial)
-  }
-
-  /** A connection that has seen none means the current one. */
-  async of({ caller }: KafkaCall, { id, holder }: TransactionalProducer): Promise<number> {
-    const serial =
-      this.#serials.get(id) ?? (await caller.ports.transactions.describe(id, holder))?.serial ?? 0
-    this.note(id, serial)
-    return serial
-  }
-}
 
 interface ProducerFields {
   readonly transactionalId: string
@@ -54,27 +29,19 @@ export function producerOf({ caller }: KafkaCall, fields: ProducerFields): Trans
   return transactionalProducer(caller, transactionalId, { producerId, epoch })
 }
 
-/** For the requests with which a client of protocol 1 adds participants. */
-export async function enlistOnConnection(
-  { caller, connection }: KafkaCall,
-  producer: TransactionalProducer,
-  participants: readonly GroupId[],
-): Promise<void> {
-  const { serial } = await caller.ports.transactions.enlist(producer, participants)
-  connection.state(SeenSerials).note(producer.id, serial)
+/** Kafka has several errors for a producer that is no longer current. */
+export function coordinatorError(error: unknown, knowsFenced = false): unknown {
+  if (!hasCode(error, 'producer-fenced')) return error
+  if (error.facts['isUnknown'] === true) return new KafkaError('INVALID_PRODUCER_ID_MAPPING', error.message)
+  return knowsFenced ? new KafkaError('PRODUCER_FENCED', error.message) : error
 }
 
-/** Like `call.failure`, with the errors that Kafka has for a producer that is no longer current. */
 export function coordinatorFailure(
   call: KafkaCall,
   error: unknown,
   fencedFrom = FENCED_FROM.others,
 ): KafkaFailure {
-  const failure = call.failure(error, { scope: 'transaction' })
-  if (!hasCode(error, 'producer-fenced')) return failure
-  if (error.facts['isUnknown'] === true)
-    return { ...failure, errorCode: KAFKA_ERROR.INVALID_PRODUCER_ID_MAPPING }
-  return call.version >= fencedFrom ? { ...failure, errorCode: KAFKA_ERROR.PRODUCER_FENCED } : failure
+  return call.failure(coordinatorError(error, call.version >= fencedFrom), { scope: 'transaction' })
 }
 
 /** For FindCoordinator. Errors: those of `authorizeTransactionalId` and `Transactions.coordinatorOf`. */
@@ -115,33 +82,15 @@ export const initProducerId = kafkaApi('InitProducerId', {
   reject: (_request, failure) => ({ ...NO_PRODUCER, ...failure }),
 })
 
-export const addOffsetsToTxn = kafkaApi('AddOffsetsToTxn', {
-  scope: 'transaction',
-  async handle(request, call) {
-    const producer = producerOf(call, request)
-    const shard = await groupParticipant(call.caller, request.groupId).catch((error: unknown) =>
-      call.failure(error, { scope: 'group' }),
-    )
-    if (typeof shard !== 'number') return shard
-    return enlistOnConnection(call, producer, [shard]).then(
-      () => ({}),
-      (error) => coordinatorFailure(call, error),
-    )
-  },
-  reject: (_request, failure) => failure,
-})
-
 export const endTxn = kafkaApi('EndTxn', {
   scope: 'transaction',
   async handle(request, call) {
     const { caller, connection, version } = call
     const producer = producerOf(call, request)
-    const serial =
-      version >= END_RAISES_EPOCH_FROM ? undefined : await connection.state(SeenSerials).of(call, producer)
+    const session = connection.state(ProducerSession)
+    const protocol = version >= END_RAISES_EPOCH_FROM ? 2 : 1
     try {
-      return responseWith(
-        await caller.ports.transactions.end(producer, { isCommit: request.committed, serial }),
-      )
+      return responseWith(await session.end(caller.ports.transactions, producer, request.committed, protocol))
     } catch (error) {
       if (!hasCode(error, 'transaction-ended') || error.facts['isStale'] !== true)
         return coordinatorFailure(call, error)

@@ -5,7 +5,7 @@ import type {
   TransactionSummary,
 } from '../../../services/transactions/port/transactions.ts'
 import { checkConnected } from '../../service/read/page.ts'
-import { describeTransaction, maySeeTransaction } from '../../service/transactional-ids.ts'
+import { describeTransaction, maySeeTransaction } from '../../service/transactions/transactional-ids.ts'
 import { KafkaNodes } from '../brokers.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, KafkaError } from '../wire/errors.ts'

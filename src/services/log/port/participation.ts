@@ -6,8 +6,8 @@ import type { Marker, TransactionRef } from './transaction.ts'
 
 /** For each participant. It is below the number of producers that a partition remembers, so that it can always evict one. */
 export const OPEN_TRANSACTIONS_MAX = 5_000
-/** A write that comes even later opens its transaction again. Nobody sees it, and an inquiry aborts it. */
-const ENDED_MAX = 10_000
+/** A write that comes even later opens its transaction again. Nobody sees it, and an inquiry aborts it. Simulators lower this. */
+export const ENDED_TRANSACTIONS = { max: 10_000 }
 
 export interface OpenTransaction<Held> extends TransactionRef {
   /** What the participant holds back until the marker. It is immutable. */
@@ -80,7 +80,7 @@ export class Participation<Held> {
     this.#abortBefore(producerId, serial)
     this.#ended.delete(producerId)
     this.#ended.set(producerId, { producerId, serial, order: ++this.#order })
-    if (this.#ended.size > ENDED_MAX) {
+    if (this.#ended.size > ENDED_TRANSACTIONS.max) {
       const [oldest] = this.#ended.values()
       this.#ended.delete(oldest!.producerId)
     }

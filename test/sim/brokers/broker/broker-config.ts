@@ -19,7 +19,7 @@ export function brokerConfig(
     scrubIntervalHours: 0,
     leaderBalance: 'on',
     upgrade: { hold: false, delayMs: 600_000 },
-    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000 },
+    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000, transactionSweepMs: 500 },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       batchCacheBytes: swarm.batchCacheBytes,

@@ -1,14 +1,14 @@
-import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
-import type { GroupId } from '../../base/ids.ts'
-import type { Topic } from '../../base/topic.ts'
-import { permits } from '../../services/access/requirements.ts'
+import { rejectInternalTopic, SynodError } from '../../../base/errors.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
 import {
   TRANSACTION_LIMITS,
   type ProducerEpoch,
   type TransactionalProducer,
   type TransactionStatus,
-} from '../../services/transactions/port/transactions.ts'
-import type { Caller } from './caller.ts'
+} from '../../../services/transactions/port/transactions.ts'
+import type { Caller } from '../caller.ts'
 
 // The rules for producers that keep a transaction open across requests. Their ids share the grant `join` with groups.
 

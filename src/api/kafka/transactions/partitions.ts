@@ -1,0 +1,213 @@
+import { hasCode } from '../../../base/errors.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import type { TransactionRef } from '../../../services/log/port/transaction.ts'
+import { checkConnected } from '../../service/read/page.ts'
+import { ProducerSession } from '../../service/transactions/producer-session.ts'
+import { partitionParticipant } from '../../service/transactions/transactional-ids.ts'
+import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { askPartitions, findPartitions, type NamedPartition } from '../records/named-partitions.ts'
+import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import type { Request } from '../wire/messages.ts'
+import { coordinatorFailure, producerOf } from './producers.ts'
+
+/** From this version on, a Produce belongs to protocol 2. */
+const PRODUCE_ENLISTS_FROM = 12
+/** From this version on, AddPartitionsToTxn has a list of transactions. */
+const BATCHED_FROM = 4
+/** A partition remembers 10,000 producers. */
+const DESCRIBED_PRODUCERS_MAX = 50_000
+
+interface BatchAuthor {
+  readonly id: number
+  readonly epoch: number
+}
+
+/** The transaction of one Produce request. It asks the coordinator once for all partitions, when the first batch needs it. */
+export class ProduceTransaction {
+  readonly #call: KafkaCall
+  readonly #id: string
+  readonly #partitions: readonly NamedPartition<unknown>[]
+  #asked:
+    | { readonly producer: BatchAuthor; readonly answer: Promise<TransactionRef | KafkaFailure> }
+    | undefined
+
+  constructor(call: KafkaCall, transactionalId: string, partitions: readonly NamedPartition<unknown>[]) {
+    this.#call = call
+    this.#id = transactionalId
+    this.#partitions = partitions
+  }
+
+  /** What a transactional batch of this producer must carry. */
+  of(producer: BatchAuthor): Promise<TransactionRef | KafkaFailure> {
+    const asked = (this.#asked ??= {
+      producer,
+      answer: this.#ask(producer).catch((error) => this.#refusal(error)),
+    })
+    if (asked.producer.id !== producer.id || asked.producer.epoch !== producer.epoch)
+      throw new KafkaError('INVALID_RECORD', 'The batches of the request have different producers.')
+    return asked.answer
+  }
+
+  /** Like `call.failure`, for an error of the append. */
+  readonly appendFailure = (error: unknown): KafkaFailure => {
+    const failure = this.#call.failure(error)
+    if (!hasCode(error, 'transaction-ended')) return failure
+    this.#call.connection.state(ProducerSession).forgetEnlisted()
+    return retriable(failure)
+  }
+
+  async #ask({ id: producerId, epoch: producerEpoch }: BatchAuthor): Promise<TransactionRef> {
+    const call = this.#call
+    const { caller, connection, version } = call
+    const producer = producerOf(call, { transactionalId: this.#id, producerId, producerEpoch })
+    // The log rejects the batches of a topic without transactions.
+    const participants = this.#partitions.flatMap(({ topic, partition }) =>
+      topic?.config.transactions === true ? partitionParticipant(caller, topic, partition) : [],
+    )
+    const protocol = version >= PRODUCE_ENLISTS_FROM ? 2 : 1
+    return connection
+      .state(ProducerSession)
+      .forWrite(caller.ports.transactions, producer, participants, protocol)
+  }
+
+  /** Producers do not expect the errors of a coordinator here. */
+  #refusal(error: unknown): KafkaFailure {
+    const failure = coordinatorFailure(this.#call, error, Infinity)
+    return WORTH_A_RETRY.has(failure.errorCode) ? retriable(failure) : failure
+  }
+}
+
+const WORTH_A_RETRY = new Set<number>([
+  KAFKA_ERROR.CONCURRENT_TRANSACTIONS,
+  KAFKA_ERROR.COORDINATOR_NOT_AVAILABLE,
+  KAFKA_ERROR.COORDINATOR_LOAD_IN_PROGRESS,
+])
+
+/** Kafka uses the same code, because every client retries it. */
+function retriable(failure: KafkaFailure): KafkaFailure {
+  return { ...failure, errorCode: KAFKA_ERROR.NOT_ENOUGH_REPLICAS }
+}
+
+type Addition = Request<'AddPartitionsToTxn'>['transactions'][number]
+
+export const addPartitionsToTxn = kafkaApi('AddPartitionsToTxn', {
+  scope: 'transaction',
+  async handle(request, call) {
+    const { caller } = call
+    const resultsByTransaction = []
+    for (const addition of additionsOf(request, call)) {
+      if (resultsByTransaction.length > 0) {
+        caller.meter.pay('requestsPerSecond', 1)
+        await caller.service.requestTurns.enter(1, caller.account.turn)
+        checkConnected(caller.account)
+      }
+      const codeOf = await addAll(call, addition).catch((error: unknown) => {
+        const { errorCode } = coordinatorFailure(call, error)
+        return () => errorCode
+      })
+      resultsByTransaction.push(resultOf(addition, codeOf))
+    }
+    return { resultsByTransaction, resultsByTopicV3AndBelow: resultsByTransaction[0]?.topicResults ?? [] }
+  },
+  reject(request, { errorCode }) {
+    const { topicResults } = resultOf(
+      { transactionalId: '', topics: request.v3AndBelowTopics },
+      () => errorCode,
+    )
+    return { errorCode, resultsByTopicV3AndBelow: topicResults }
+  },
+})
+
+function additionsOf(request: Request<'AddPartitionsToTxn'>, { version }: KafkaCall): readonly Addition[] {
+  if (version >= BATCHED_FROM) return request.transactions
+  return [
+    {
+      transactionalId: request.v3AndBelowTransactionalId,
+      producerId: request.v3AndBelowProducerId,
+      producerEpoch: request.v3AndBelowProducerEpoch,
+      topics: request.v3AndBelowTopics,
+      verifyOnly: false,
+    },
+  ]
+}
+
+type CodeOf = (topicIndex: number, partitionIndex: number) => number
+
+/** Adds all partitions or none. */
+async function addAll(call: KafkaCall, addition: Addition): Promise<CodeOf> {
+  const { caller, connection } = call
+  const { transactions } = caller.ports
+  const producer = producerOf(call, addition)
+  const named = addition.topics.map(({ name, partitions }) => ({ name, entries: partitions }))
+  const found = await findPartitions(call, 'produce', named, (partition) => partition)
+  const participants: GroupId[] = []
+  const codes = found.map((partitions) =>
+    partitions.map(({ topic, partition, failure }) => {
+      if (failure !== undefined) return failure.errorCode
+      if (!topic.config.transactions) return KAFKA_ERROR.POLICY_VIOLATION
+      participants.push(partitionParticipant(caller, topic, partition))
+      return 0
+    }),
+  )
+  if (codes.flat().some((code) => code !== 0))
+    return (topic, partition) => codes[topic]![partition] || KAFKA_ERROR.OPERATION_NOT_ATTEMPTED
+  caller.meter.payPartitions(participants.length)
+  if (addition.verifyOnly) await transactions.verify(producer, participants)
+  else await connection.state(ProducerSession).add(transactions, producer, participants)
+  return () => 0
+}
+
+function resultOf({ transactionalId, topics }: Pick<Addition, 'transactionalId' | 'topics'>, codeOf: CodeOf) {
+  const topicResults = topics.map(({ name, partitions }, topic) => ({
+    name,
+    resultsByPartition: partitions.map((partitionIndex, at) => ({
+      partitionIndex,
+      partitionErrorCode: codeOf(topic, at),
+    })),
+  }))
+  return { transactionalId, topicResults }
+}
+
+export const describeProducers = kafkaApi('DescribeProducers', {
+  scope: 'partition',
+  async handle({ topics }, call) {
+    const { ports, meter } = call.caller
+    const named = topics.map(({ name, partitionIndexes }) => ({ name, entries: partitionIndexes }))
+    const found = await findPartitions(call, 'read', named, (partition) => partition)
+    let describedCount = 0
+    const answerOf = await askPartitions(call, found, async (topic, partition) => {
+      const producers =
+        describedCount > DESCRIBED_PRODUCERS_MAX
+          ? []
+          : await ports.log.producers(topic, partition, meter.holder)
+      meter.payScan(producers.length)
+      if ((describedCount += producers.length) > DESCRIBED_PRODUCERS_MAX)
+        throw new KafkaError(
+          'POLICY_VIOLATION',
+          'The response has too many producers. Ask for fewer partitions.',
+        )
+      const activeProducers = producers.map(
+        ({ producerId, epoch, lastSeq, appendedAtMs, openFrom = -1 }) => ({
+          producerId,
+          producerEpoch: epoch,
+          lastSequence: lastSeq,
+          lastTimestamp: appendedAtMs,
+          currentTxnStartOffset: openFrom,
+        }),
+      )
+      return { activeProducers }
+    })
+    return {
+      topics: topics.map(({ name }, at) => ({
+        name,
+        partitions: found[at]!.map((each) => ({ partitionIndex: each.partition, ...answerOf(each) })),
+      })),
+    }
+  },
+  reject: ({ topics }, failure) => ({
+    topics: topics.map(({ name, partitionIndexes }) => ({
+      name,
+      partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...failure })),
+    })),
+  }),
+})

@@ -1,0 +1,92 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { TransactionRef } from '../../../services/log/port/transaction.ts'
+import type {
+  ProducerEpoch,
+  TransactionalProducer,
+  Transactions,
+} from '../../../services/transactions/port/transactions.ts'
+
+/**
+ * Under protocol 1 a producer adds participants itself, and one epoch has many transactions. Under protocol 2 (KIP-890) a
+ * write adds its participant, and each transaction has an epoch of its own.
+ */
+export type TransactionProtocol = 1 | 2
+
+/** A connection usually serves one producer. */
+const SERIALS_MAX = 16
+
+interface Enlisted {
+  readonly producer: TransactionalProducer
+  readonly transaction: TransactionRef
+  readonly participants: Set<GroupId>
+}
+
+/** What one connection knows about the transactions of its producers. Its calls must not overlap. */
+export class ProducerSession {
+  /**
+   * The latest transaction that it has seen of each id. Under protocol 1 nothing in a request to end names the transaction, so
+   * a late one would end the next. But a client that gives up on a request also leaves its connection, which keeps the old serial.
+   */
+  readonly #serials = new Map<string, number>()
+  #enlisted: Enlisted | undefined
+
+  /** For protocol 1. Errors: those of `Transactions.enlist`. */
+  async add(
+    port: Transactions,
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+  ): Promise<void> {
+    this.#note(producer.id, (await port.enlist(producer, participants)).serial)
+  }
+
+  /** The transaction that writes to these participants must carry. Errors: those of `Transactions.enlist` and `verify`. */
+  async forWrite(
+    port: Transactions,
+    producer: TransactionalProducer,
+    participants: readonly GroupId[],
+    protocol: TransactionProtocol,
+  ): Promise<TransactionRef> {
+    // With a cached serial, a write could be acknowledged as part of a transaction that has already ended.
+    if (protocol === 1) return port.verify(producer, participants)
+    const known =
+      this.#enlisted && isSameProducer(this.#enlisted.producer, producer) ? this.#enlisted : undefined
+    if (known !== undefined && participants.every((each) => known.participants.has(each)))
+      return known.transaction
+    const transaction = await port.enlist(producer, participants)
+    const enlisted =
+      known?.transaction.serial === transaction.serial ? known.participants : new Set<GroupId>()
+    for (const participant of participants) enlisted.add(participant)
+    this.#enlisted = { producer, transaction, participants: enlisted }
+    return transaction
+  }
+
+  /** A participant has rejected a write with 'transaction-ended'. If the client retries, the coordinator says why. */
+  forgetEnlisted(): void {
+    this.#enlisted = undefined
+  }
+
+  /** Errors: those of `Transactions.end`. After one with the fact `isStale`, close the connection. */
+  async end(
+    port: Transactions,
+    producer: TransactionalProducer,
+    isCommit: boolean,
+    protocol: TransactionProtocol,
+  ): Promise<ProducerEpoch> {
+    if (protocol === 2) return port.end(producer, { isCommit, serial: undefined })
+    const { id, holder } = producer
+    // A connection that has seen no transaction means the current one.
+    const serial = this.#serials.get(id) ?? (await port.describe(id, holder))?.serial ?? 0
+    this.#note(id, serial)
+    return port.end(producer, { isCommit, serial })
+  }
+
+  #note(id: string, serial: number): void {
+    this.#serials.delete(id)
+    if (this.#serials.size === SERIALS_MAX) this.#serials.delete(this.#serials.keys().next().value!)
+    this.#serials.set(id, serial)
+  }
+}
+
+function isSameProducer(one: TransactionalProducer, other: TransactionalProducer): boolean {
+  return one.id === other.id && one.producerId === other.producerId && one.epoch === other.epoch
+}

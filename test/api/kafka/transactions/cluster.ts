@@ -1,0 +1,5 @@
+import { after } from 'node:test'
+import { startKafkaCluster } from '../support/kafka-cluster.ts'
+
+/** The files of this folder run in one process, and share it. */
+export const cluster = await startKafkaCluster({ after }, 3, { groupShards: '1' })
