@@ -1,6 +1,7 @@
 import type { Audit } from '../../services/access/audit/events.ts'
 import type { Access } from '../../services/access/port.ts'
 import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
+import type { KafkaConsumers } from '../../services/groups/port/kafka-consumers.ts'
 import type { KafkaGroups } from '../../services/groups/port/kafka.ts'
 import type { Cluster } from '../../services/insight/port/cluster.ts'
 import type { Statistics } from '../../services/insight/port/statistics.ts'
@@ -23,6 +24,7 @@ export interface Ports {
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
   readonly kafkaGroups: KafkaGroups
+  readonly kafkaConsumers: KafkaConsumers
   readonly transactions: Transactions
   /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access

@@ -15,6 +15,7 @@ import { Coordinators } from './coordinator/coordinators.ts'
 import { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
 import { groupLister } from './group-list.ts'
+import { kafkaConsumerCalls } from './kafka-consumers.ts'
 import { KafkaGroupCalls } from './kafka-groups.ts'
 import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
@@ -62,6 +63,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       })
     })
     const kafkaGroups = new KafkaGroupCalls({ shards, host, router: node.router, createShards })
+    const kafkaConsumers = kafkaConsumerCalls(shards, kafkaGroups)
     const deliveries = new Deliveries(shards, host, node.traffic)
     const members = new Members(shards, host)
     const groups = Object.assign(new Administration(shards, host, createShards), {
@@ -82,8 +84,8 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
       if (isAboutTopic && metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
     })
     return {
-      ports: { groups, kafkaGroups },
-      provides: { groups, kafkaGroups, coordinators, rewindGroups: groupRewinder(shards) },
+      ports: { groups, kafkaGroups, kafkaConsumers },
+      provides: { groups, kafkaGroups, kafkaConsumers, coordinators, rewindGroups: groupRewinder(shards) },
       stop() {
         followTopics.stop()
         deliveries.stop()

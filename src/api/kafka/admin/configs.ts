@@ -6,12 +6,14 @@ import { BROKER_RESOURCE } from './broker-resource.ts'
 import type { ConfigEntry, ConfigResource } from './config-resource.ts'
 import { CONFIG_TYPE } from './config-values.ts'
 import { eachItem } from './each-item.ts'
+import { GROUP_RESOURCE } from './group-resource.ts'
 import { TOPIC_RESOURCE } from './topic-resource.ts'
 
 /** By Kafka's number for the type of a resource. */
 const RESOURCES = new Map<number, { readonly resource: ConfigResource; readonly scope: ErrorScope }>([
   [2, { resource: TOPIC_RESOURCE, scope: 'topic' }],
   [4, { resource: BROKER_RESOURCE, scope: 'cluster' }],
+  [32, { resource: GROUP_RESOURCE, scope: 'group' }],
 ])
 /** Synod has no loggers of brokers and no subscriptions to clients' metrics. */
 const EMPTY_TYPES = [8, 16]

@@ -11,6 +11,9 @@ const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 
 const MESSAGES: Partial<Record<KafkaRejection['rejected'], string>> = {
   GROUP_ID_NOT_FOUND: 'There is no such group.',
+  FENCED_MEMBER_EPOCH: 'The member has lost its partitions. It must give them up and join again.',
+  UNRELEASED_INSTANCE_ID:
+    'Another consumer uses this group.instance.id. Stop it, or wait until its session ends.',
   NON_EMPTY_GROUP: 'The group has members, or workers that hold records. Stop them first.',
 }
 
@@ -21,7 +24,8 @@ export function checkGroupId(groupId: string): string {
 
 /** Throws a rejection as the error with its name. */
 export function unlessRejected<Result extends object>(result: Result | KafkaRejection): Result {
-  if (isKafkaRejection(result)) throw new KafkaError(result.rejected, MESSAGES[result.rejected] ?? '')
+  if (isKafkaRejection(result))
+    throw new KafkaError(result.rejected, result.detail ?? MESSAGES[result.rejected] ?? '')
   return result
 }
 

@@ -1,5 +1,6 @@
 // OffsetFetch. A client that hears "no offset" starts over, so every failure must be an error.
 import type { KafkaOffset, KafkaTopicOffsets } from '../../../services/groups/port/kafka.ts'
+import { checkMemberEpoch } from '../../service/groups/kafka-consumers.ts'
 import { fetchKafkaOffsets } from '../../service/groups/kafka-offsets.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId } from '../topic-ids.ts'
@@ -104,10 +105,15 @@ export const offsetFetch = kafkaApi('OffsetFetch', {
   scope: 'group',
   async handle(request, call) {
     const { requireStable } = request
-    const answer = (groupId: string, asked: AskedTopics): Promise<ReturnType<typeof failed>> =>
-      asked === null
+    const senders = new Map(request.groups.map((group) => [group.groupId, group]))
+    const answer = async (groupId: string, asked: AskedTopics): Promise<ReturnType<typeof failed>> => {
+      const { memberId, memberEpoch = -1 } = senders.get(groupId) ?? {}
+      if (memberId && memberEpoch >= 0)
+        unlessRejected(await checkMemberEpoch(call.caller, groupId, memberId, memberEpoch))
+      return asked === null
         ? allOffsets(call, groupId, requireStable)
         : namedOffsets(call, groupId, asked, requireStable)
+    }
     const groups = await answerGroups(call, groupsOf(request, call), answer, failed)
     return { ...groups[0], groups }
   },

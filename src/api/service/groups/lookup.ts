@@ -4,6 +4,7 @@ import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import {
   GROUP_LIMITS,
   groupDifferences,
+  type GroupConfig,
   type GroupMode,
   type LeaseTerms,
 } from '../../../services/groups/port/settings.ts'
@@ -99,6 +100,7 @@ export async function createOnFirstUse(
   caller: Caller,
   ref: GroupRef,
   { mode, from, selection }: FirstUse,
+  config: Partial<GroupConfig> = {},
 ): Promise<GroupInfo> {
   const { topic, name } = ref
   const path = `/v1/topics/${topic.name}/groups/${name}`
@@ -113,7 +115,7 @@ export async function createOnFirstUse(
   }
   const starts = await resolvePositions(caller, topic, from)
   caller.authorize(consumeNeed({ topic: topic.name, group: name }))
-  const create = () => caller.ports.groups.create(ref, { mode, selection, config: {}, starts })
+  const create = () => caller.ports.groups.create(ref, { mode, selection, config, starts })
   return (await auditFirstUse(caller, { operationId: 'createGroup', path, fields: { mode, from } }, create))
     .group
 }

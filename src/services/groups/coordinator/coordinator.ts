@@ -3,6 +3,7 @@ import { DeadLetters } from './dead-letters.ts'
 import { ignoreExpected } from './errors.ts'
 import { Fetches } from './fetches.ts'
 import { ClassicRequests } from './kafka/classic-requests.ts'
+import { KafkaSessions } from './kafka/sessions.ts'
 import { LagSamples } from './reports/lag-samples.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
@@ -21,6 +22,7 @@ export class Coordinator {
   readonly leadership: ShardLeadership
   readonly fetches: Fetches
   readonly members: MemberRequests
+  readonly kafkaSessions: KafkaSessions
   readonly classic: ClassicRequests
   readonly topicSync: TopicSync
   readonly lagSamples: LagSamples
@@ -29,7 +31,8 @@ export class Coordinator {
     this.leadership = leadership
     this.fetches = new Fetches(leadership)
     this.members = new MemberRequests(leadership)
-    this.classic = new ClassicRequests(leadership)
+    this.kafkaSessions = new KafkaSessions(leadership)
+    this.classic = new ClassicRequests(leadership, this.kafkaSessions)
     this.topicSync = new TopicSync(leadership)
     this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()

@@ -135,9 +135,12 @@ export class MemberLeases {
     const leases = this.#groups.get(group)
     if (leases === undefined) return
     const ranMs = this.#leadership.time.ranMs()
+    const stored = this.#leadership.machine.group(group)?.members
     const members = []
     let nextMs = leases.leaseMs / SWEEPS_PER_LEASE
     for (const [member, lease] of leases.byMember) {
+      // Its session decides about a member of KIP-848.
+      if (stored?.get(member)?.kafka !== undefined) continue
       const leftMs = lease.isExpiring ? 0 : removalMs(lease, leases.leaseMs) - ranMs
       lease.isExpiring = leftMs <= 0
       if (lease.isExpiring) members.push({ member, instance: lease.instance })

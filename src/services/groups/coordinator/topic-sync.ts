@@ -22,7 +22,7 @@ export class TopicSync {
     leadership.events.on('applied', ({ commands }) => {
       for (const command of commands) {
         if (command.kind === 'create') check(command)
-        else if (command.kind === 'store') command.topics.forEach(check)
+        else if (command.kind === 'store' || command.kind === 'consumerBeat') command.topics.forEach(check)
       }
     })
     this.wake()

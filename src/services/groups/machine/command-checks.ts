@@ -1,5 +1,7 @@
 // Commands carry values from clients, and a command that throws would stop every replica of the shard at every restart.
 // So each replica checks the fields first. It does so by hand, because a schema library costs more than most commands.
+import { ASSIGNORS, CONSUMER_PROTOCOLS } from '../port/kafka-consumers.ts'
+import { kafkaSettingProblem } from '../port/kafka-settings.ts'
 import { KAFKA_GROUP_LIMITS } from '../port/kafka.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
@@ -199,6 +201,30 @@ export const COMMAND_SHAPES: {
     assignments: namedBytes,
   },
   classicLeave: { name: groupName, members: list(object(KAFKA_MEMBER)) },
+  consumerBeat: {
+    name: groupName,
+    ...KAFKA_MEMBER,
+    protocol: oneOf(...CONSUMER_PROTOCOLS),
+    epoch: natural,
+    profile: object({
+      clientId: kafkaText,
+      clientHost: kafkaText,
+      rack: optional(kafkaText),
+      topicNames: list(text(NAME_BYTES_MAX)),
+      regex: optional(text(KAFKA_GROUP_LIMITS.memberBytes)),
+      assignor: optional(oneOf(...ASSIGNORS)),
+      rebalanceMs: natural,
+    }),
+    topics: list(object({ topicId: text(NAME_BYTES_MAX), partitions: partitionCount })),
+    owned: optional(list(object({ topicId: text(NAME_BYTES_MAX), partitions: list(int32) }))),
+    mayCreate: flag,
+  },
+  consumerLeave: { name: groupName, ...KAFKA_MEMBER, id: optional(natural), mayReturn: flag },
+  configureKafkaGroup: {
+    name: groupName,
+    changes: (value) =>
+      object({})(value) && Object.entries(value as object).every((entry) => !kafkaSettingProblem(...entry)),
+  },
   deleteKafkaGroup: { name: groupName, groups: list(natural) },
 }
 

@@ -2,8 +2,9 @@ import type { PartitionClaim } from '../port/groups.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
+import { rebalance } from './rebalance.ts'
 import type { ShardState } from './shard-state.ts'
-import { sortedPartitions, type ConsumerGroup, type StoredMember, type GroupPartition } from './state.ts'
+import { sortedPartitions, type ConsumerGroup, type GroupPartition } from './state.ts'
 
 const FORMER_INSTANCES_MAX = 4
 
@@ -130,11 +131,17 @@ export class GroupMembership {
   }
 
   rebalancePending(): void {
+    const state = this.#state
     const { unbalanced } = this.#partitions
     for (const group of unbalanced) {
-      rebalance(group, this.#partitions, this.leaseEndsAt(group))
-      this.#state.reassigned.add(group)
-      unbalanced.delete(group)
+      const groups = hasKafkaMember(group) ? state.groupsNamed(group.name).filter(hasKafkaMember) : [group]
+      rebalance(groups, this.#partitions, (member) =>
+        member.kafka === undefined ? this.leaseEndsAt(member.group) : state.now + member.kafka.releaseMs,
+      )
+      for (const each of groups) {
+        state.reassigned.add(each)
+        unbalanced.delete(each)
+      }
     }
   }
 
@@ -174,51 +181,11 @@ export class GroupMembership {
   }
 }
 
+function hasKafkaMember({ members }: ConsumerGroup): boolean {
+  for (const { kafka } of members.values()) if (kafka !== undefined) return true
+  return false
+}
+
 function holderName({ member, instance }: MemberInstance): string {
   return `${member} ${instance}`
-}
-
-/**
- * Evens out the loads of the members with as few moves as possible. A member must release the partitions above its quota
- * by `releaseBy`, and free partitions go to the members below theirs.
- */
-function rebalance(group: ConsumerGroup, partitions: OrderedPartitions, releaseBy: number): void {
-  const shares = sharesOf(group)
-  if (partitions.isKafkas(group)) for (const share of shares) share.quota = 0
-  for (const { member, quota } of shares) {
-    // A release that was requested earlier may already be on its way, so those partitions go first.
-    const owned = [...member.partitions].sort(
-      (a, b) => Number(isKept(b)) - Number(isKept(a)) || a.index - b.index,
-    )
-    for (const [rank, partition] of owned.entries())
-      partitions.setReleaseBy(partition, rank < quota ? undefined : (partition.releaseBy ?? releaseBy))
-  }
-
-  const free = group.partitions.filter((partition) => partitions.isFree(partition)).reverse()
-  const quotaMax = shares[0]?.quota ?? 0
-  for (let load = 0; load < quotaMax && free.length > 0; load++)
-    for (const { member, quota } of shares)
-      if (member.partitions.size === load && load < quota && free.length > 0)
-        partitions.assign(free.pop()!, member)
-}
-
-/** The larger quotas come first. They go to the members that can fill them without a move. */
-function sharesOf({ members, partitions }: ConsumerGroup): { member: StoredMember; quota: number }[] {
-  const staying = [...members.values()].filter(({ isDraining }) => !isDraining)
-  const draining = [...members.values()].filter(({ isDraining }) => isDraining)
-  const base = Math.floor(partitions.length / staying.length)
-  const largerCount = partitions.length % staying.length
-  return staying
-    .map((member) => ({
-      member,
-      owned: Math.min(member.partitions.size, base + 1),
-      kept: [...member.partitions].filter(isKept).length,
-    }))
-    .sort((a, b) => b.owned - a.owned || b.kept - a.kept || a.member.id - b.member.id)
-    .map(({ member }, rank) => ({ member, quota: rank < largerCount ? base + 1 : base }))
-    .concat(draining.map((member) => ({ member, quota: 0 })))
-}
-
-function isKept({ releaseBy }: GroupPartition): boolean {
-  return releaseBy === undefined
 }

@@ -7,6 +7,7 @@ import {
   KAFKA_ROW_FIELDS,
   newKafkaGroup,
   type ClassicMember,
+  type KafkaConsumer,
   type KafkaEntity,
   type KafkaGroup,
 } from './kafka/state.ts'
@@ -35,6 +36,7 @@ const PREFIX = {
   backlog: 'b',
   kafkaGroup: 'k',
   classicMember: 'c',
+  consumer: 'n',
 } as const
 
 /** The order is stored on disk: add fields only at the end. */
@@ -44,7 +46,7 @@ export const ROW_FIELDS = {
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
     'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt',
     'selection'] satisfies (keyof ConsumerGroup)[],
-  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof StoredMember)[],
+  member: ['id', 'name', 'instance', 'former', 'isDraining', 'kafka'] satisfies (keyof StoredMember)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence', 'isUnset', 'metadata',
     'leaderEpoch'] satisfies (keyof GroupPartition)[],
@@ -131,7 +133,7 @@ export class ShardRows {
         if (partition.records !== undefined) open.push([partition, new Map(partition.records.byOffset)])
     }
     for (const group of sortedById(state.kafka.groups))
-      for (const entity of [group, ...sortedById(group.members)])
+      for (const entity of [group, ...sortedById(group.members), ...sortedById(group.consumers)])
         entities.push([entity, pack(entity, ROW_FIELDS[entity.kind])])
     return {
       *[Symbol.iterator]() {
@@ -264,6 +266,12 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       return state.kafka.addMember({
         ...unpack<ClassicMember>(values, ROW_FIELDS.classicMember),
         kind: 'classicMember',
+        group: state.kafka.byId.get(groupId)!,
+      })
+    case PREFIX.consumer:
+      return state.kafka.addConsumer({
+        ...unpack<KafkaConsumer>(values, ROW_FIELDS.consumer),
+        kind: 'consumer',
         group: state.kafka.byId.get(groupId)!,
       })
     default:

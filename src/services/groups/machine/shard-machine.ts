@@ -16,12 +16,13 @@ import {
   type LeaseCommand,
   type LogRange,
   type ResultOf,
+  type Results,
   type SettleCommand,
   type TickCommand,
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { ConsumerGroupAdmin } from './group-admin.ts'
-import { isKafkaCommand } from './kafka/commands.ts'
+import { isKafkaCommand, type BeatCommand } from './kafka/commands.ts'
 import { KafkaMachine } from './kafka/kafka-machine.ts'
 import type { KafkaEntity, KafkaState } from './kafka/state.ts'
 import { KeyBacklogs } from './key-backlogs.ts'
@@ -66,8 +67,9 @@ function assemble(stored: readonly Row[]) {
     state,
     stored.filter((row) => !isStagingRow(row)),
   )
+  const membership = new GroupMembership(state, partitions)
   const admin = new ConsumerGroupAdmin(state, { queue, ordered: partitions })
-  const kafka = new KafkaMachine(state, admin, partitions)
+  const kafka = new KafkaMachine(state, admin, partitions, membership)
   return {
     state,
     partitions,
@@ -77,7 +79,7 @@ function assemble(stored: readonly Row[]) {
     admin,
     kafka,
     actions: new RecordActions(state, queue, partitions),
-    membership: new GroupMembership(state, partitions),
+    membership,
     leases: { queue: new QueueLeases(state, backlogs), ordered },
     deliveries: { queue, ordered },
   }
@@ -123,7 +125,12 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
 
   /** The groups of all topics with this name, oldest first. */
   named(name: string): ConsumerGroup[] {
-    return [...(this.#parts.state.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
+    return this.#parts.state.groupsNamed(name)
+  }
+
+  /** Undefined if the heartbeat would change something, and so needs an entry. */
+  answerConsumer(beat: BeatCommand): Results['consumerBeat'] | undefined {
+    return this.#parts.kafka.consumers.answer(beat)
   }
 
   delivery(group: ConsumerGroup, id: number): Delivery | undefined {
@@ -217,7 +224,10 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     for (const due of state.deadlines.takeDue(state.now)) {
       if (due.kind === 'delivery') deliveries[due.group.mode].expire(due)
       else if (due.group.mode === 'queue') deliveries.queue.finishSeek(due)
-      else partitions.deadlinePassed(due)
+      else {
+        kafka.consumers.deadlinePassed(due)
+        partitions.deadlinePassed(due)
+      }
     }
     if (state.kafka.deadlines.size > 0)
       for (const group of state.kafka.deadlines.takeDue(state.now)) kafka.deadlinePassed(group)

@@ -79,6 +79,11 @@ export class ShardState {
     return this.topics.get(topicId)?.get(name)
   }
 
+  /** The groups of all topics with this name, oldest first. */
+  groupsNamed(name: string): ConsumerGroup[] {
+    return [...(this.named.get(name) ?? [])].sort((a, b) => a.id - b.id)
+  }
+
   addGroup(group: ConsumerGroup): void {
     this.named.set(group.name, (this.named.get(group.name) ?? new Set<ConsumerGroup>()).add(group))
     this.groups.set(group.id, group)

@@ -1,6 +1,7 @@
 // The state of a group. Only the machine changes it. Names that end in `At` or `By` are shard time, and `AtMs` is epoch time.
 // A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
 import type { Silence } from '../port/groups.ts'
+import type { Assignor } from '../port/kafka-consumers.ts'
 import type { Selection } from '../../log/port/selection.ts'
 import type { GroupConfig, GroupMode } from '../port/settings.ts'
 import type { Results, RecordRun } from './commands.ts'
@@ -124,8 +125,16 @@ export interface StoredMember {
   former: readonly string[]
   /** It is stopping, so its share of the partitions is 0. */
   isDraining?: true | undefined
+  /** Set for a member of KIP-848. It has a session in its Kafka group instead of a lease. */
+  kafka?: KafkaTerms | undefined
   /** Derived from `GroupPartition.owner`. */
   readonly partitions: Set<GroupPartition>
+}
+
+export interface KafkaTerms {
+  /** How long the member may take to release a partition. */
+  readonly releaseMs: number
+  readonly assignor?: Assignor | undefined
 }
 
 /** Records under one lease. It exists while it holds at least one. */

@@ -34,6 +34,7 @@ export type KafkaProtocol = 'classic' | 'consumer' | 'share'
 export interface KafkaRejection {
   readonly rejected:
     | 'FENCED_INSTANCE_ID'
+    | 'FENCED_MEMBER_EPOCH'
     | 'GROUP_ID_NOT_FOUND'
     | 'GROUP_MAX_SIZE_REACHED'
     | 'GROUP_SUBSCRIBED_TO_TOPIC'
@@ -42,7 +43,11 @@ export interface KafkaRejection {
     | 'INVALID_COMMIT_OFFSET_SIZE'
     | 'NON_EMPTY_GROUP'
     | 'REBALANCE_IN_PROGRESS'
+    | 'STALE_MEMBER_EPOCH'
     | 'UNKNOWN_MEMBER_ID'
+    | 'UNRELEASED_INSTANCE_ID'
+  /** Only if the name alone would mislead. */
+  readonly detail?: string | undefined
 }
 
 export function isKafkaRejection(result: object): result is KafkaRejection {

@@ -12,7 +12,7 @@ import { metadataOf } from '../../machine/kafka/views.ts'
 import type { ClassicMember, KafkaGroup } from '../../machine/kafka/state.ts'
 import { sortedById } from '../../machine/state.ts'
 import type { ShardLeadership } from '../leadership.ts'
-import { ClassicSessions } from './sessions.ts'
+import type { KafkaSessions } from './sessions.ts'
 
 /** Null while the request must wait for other members. */
 export type Pending<Result> = Result | KafkaRejection | null
@@ -21,12 +21,12 @@ const REBALANCING: KafkaRejection = { rejected: 'REBALANCE_IN_PROGRESS' }
 
 /** Answers the members of the classic protocol from the machine's state. Each question is also a heartbeat. */
 export class ClassicRequests {
-  readonly sessions: ClassicSessions
+  readonly sessions: KafkaSessions
   readonly #leadership: ShardLeadership
 
-  constructor(leadership: ShardLeadership) {
+  constructor(leadership: ShardLeadership, sessions: KafkaSessions) {
     this.#leadership = leadership
-    this.sessions = new ClassicSessions(leadership)
+    this.sessions = sessions
   }
 
   async heartbeat(name: string, claim: KafkaClaim): Promise<object> {

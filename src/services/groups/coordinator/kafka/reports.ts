@@ -49,16 +49,21 @@ export async function listKafkaGroups(leadership: ShardLeadership): Promise<Kafk
 async function summarize(leadership: ShardLeadership, name: string): Promise<KafkaGroupSummary | undefined> {
   const named = await groupsNamed(leadership, name)
   const kafkaGroup = leadership.machine.kafka.groups.get(name)
-  if (kafkaGroup === undefined && named.length === 0) return undefined
   const status = kafkaStatusOf(
     kafkaGroup,
     named.map(({ group }) => group),
   )
-  return { name, ...status, groups: named.map(({ group: { id, mode }, topic }) => ({ id, topic, mode })) }
+  return (
+    status && {
+      name,
+      ...status,
+      groups: named.map(({ group: { id, mode }, topic }) => ({ id, topic, mode })),
+    }
+  )
 }
 
 /** With the names of their topics. It omits the groups of deleted topics. */
-async function groupsNamed({ machine, host }: ShardLeadership, name: string) {
+export async function groupsNamed({ machine, host }: ShardLeadership, name: string) {
   const groups = machine.named(name)
   // This brings the metadata up to date if it lacks one of the topics.
   await host.topics.deletedAmong(groups.map(({ topicId }) => topicId))

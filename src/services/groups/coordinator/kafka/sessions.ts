@@ -1,4 +1,5 @@
-import type { ClassicMember } from '../../machine/kafka/state.ts'
+import type { ClassicMember, KafkaConsumer } from '../../machine/kafka/state.ts'
+import type { KafkaCommand } from '../../machine/kafka/commands.ts'
 import { ignoreExpected } from '../errors.ts'
 import type { ShardLeadership } from '../leadership.ts'
 import type { Alarm } from '../../../../replication/shards/shard-time.ts'
@@ -6,9 +7,11 @@ import type { Alarm } from '../../../../replication/shards/shard-time.ts'
 /** A failed removal is repeated after this time. */
 const RETRY_MS = 250
 
+type Member = ClassicMember | KafkaConsumer
+
 interface Session {
   readonly alarm: Alarm
-  member: ClassicMember
+  member: Member
   /** In the coordinator's `ranMs`. */
   heardAtMs: number
   /** Final, because a proposal that timed out can still be chosen. */
@@ -16,10 +19,10 @@ interface Session {
 }
 
 /**
- * When the coordinator last heard from each member of the classic protocol. It removes those whose session has ended. A new
+ * When the coordinator last heard from each member of a Kafka group. It removes those whose session has ended. A new
  * coordinator gives every member a whole session, so a failover causes no rebalance.
  */
-export class ClassicSessions {
+export class KafkaSessions {
   readonly #leadership: ShardLeadership
   /** By the member's serial number. */
   readonly #sessions = new Map<number, Session>()
@@ -27,31 +30,31 @@ export class ClassicSessions {
   constructor(leadership: ShardLeadership) {
     this.#leadership = leadership
     for (const group of leadership.machine.kafka.groups.values())
-      for (const member of group.members.values()) this.#track(member)
+      for (const member of [...group.members.values(), ...group.consumers.values()]) this.#track(member)
     leadership.events.on('applied', ({ kafkaChanged }) => {
-      for (const entity of kafkaChanged ?? []) if (entity.kind === 'classicMember') this.#track(entity)
+      for (const entity of kafkaChanged ?? []) if (entity.kind !== 'kafkaGroup') this.#track(entity)
     })
   }
 
   /** Returns false if it is too late. */
-  hear({ id }: ClassicMember): boolean {
+  hear({ id }: Member): boolean {
     const session = this.#sessions.get(id)
     if (session === undefined || session.isExpiring) return false
     session.heardAtMs = this.#leadership.time.ranMs()
     return true
   }
 
-  heardMs({ id }: ClassicMember): number {
+  heardMs({ id }: Member): number {
     const ranMs = this.#leadership.time.ranMs()
     return Math.floor(ranMs - (this.#sessions.get(id)?.heardAtMs ?? ranMs))
   }
 
   /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
-  #track(member: ClassicMember): void {
+  #track(member: Member): void {
     const { id, group } = member
-    const current = group.members.get(member.member)
+    const current = (member.kind === 'consumer' ? group.consumers : group.members).get(member.member)
     const known = this.#sessions.get(id)
-    if (current === undefined && known?.member.member === member.member) {
+    if (current?.id !== id && known?.member.member === member.member) {
       known.alarm.clear()
       this.#sessions.delete(id)
     }
@@ -70,11 +73,15 @@ export class ClassicSessions {
   }
 
   #check(session: Session): void {
-    const { member, sessionMs, group, id } = session.member
+    const { kind, member, sessionMs, group, id } = session.member
     const leftMs = session.heardAtMs + sessionMs - this.#leadership.time.ranMs()
     if (leftMs > 0 && !session.isExpiring) return session.alarm.setIn(leftMs)
     session.isExpiring = true
-    const leave = { kind: 'classicLeave', name: group.name, members: [{ member }] } as const
+    const { name } = group
+    const leave: KafkaCommand =
+      kind === 'consumer'
+        ? { kind: 'consumerLeave', name, member, id }
+        : { kind: 'classicLeave', name, members: [{ member }] }
     void this.#leadership
       .submit(leave)
       .catch(ignoreExpected)

@@ -7,6 +7,7 @@ import {
 } from '../../port/kafka.ts'
 import type { ShardState } from '../shard-state.ts'
 import type { StoreCommand } from './commands.ts'
+import { findConsumer, holdingsOf, nameInGroups } from './consumer-views.ts'
 import { hasKafkaMembers, type ClassicMember, type KafkaGroup } from './state.ts'
 
 export const UNKNOWN_MEMBER: KafkaRejection = { rejected: 'UNKNOWN_MEMBER_ID' }
@@ -52,9 +53,37 @@ export function checkCommitter(
   // A consumer that assigns its partitions itself may still have an instance id.
   if (generation < 0 && !hasKafkaMembers(group))
     return checkCommitter(state, { ...command, member: '', instance: undefined }, isTransactional)
+  if (group?.protocol === 'consumer') return checkConsumer(state, group, command, isTransactional)
   const found = findInGeneration(group, command)
   if (isKafkaRejection(found)) return found
   return found.group.phase === 'syncing' && !isTransactional
     ? { rejected: 'REBALANCE_IN_PROGRESS' }
     : undefined
+}
+
+/** A member's epoch also grows when it gains a partition, so an older one still counts for the partitions that it has held since. */
+function checkConsumer(
+  state: ShardState,
+  group: KafkaGroup,
+  { topics, generation, ...id }: Omit<StoreCommand, 'kind' | 'mayCreate'>,
+  isTransactional: boolean,
+): KafkaRejection | undefined {
+  const consumer = findConsumer(group, id)
+  if (isKafkaRejection(consumer)) return consumer
+  const stale: KafkaRejection = { rejected: isTransactional ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH' }
+  if (consumer.isAway || generation > consumer.epoch) return stale
+  const holdings = holdingsOf(consumer, state.groupsNamed(group.name))
+  for (const { topicId, offsets } of topics) {
+    const consumed = state.find(topicId, group.name)
+    for (const stored of offsets) {
+      const partition = consumed?.partitions[stored.partition]
+      const since = partition && holdings.get(partition)
+      if (since !== undefined && partition!.owner !== nameInGroups(consumer)) return UNKNOWN_MEMBER
+      if (generation >= (since ?? Infinity)) continue
+      // As in Kafka, a current member may commit any partition. But other workers rely on their fence.
+      const owner = consumed?.members.get(partition?.owner ?? '')
+      if (generation < consumer.epoch || (owner !== undefined && owner.kafka === undefined)) return stale
+    }
+  }
+  return undefined
 }

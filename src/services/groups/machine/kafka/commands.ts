@@ -9,6 +9,7 @@ import type {
   KafkaOffset,
   KafkaRejection,
 } from '../../port/kafka.ts'
+import type { ConsumerBeat, ConsumerState } from '../../port/kafka-consumers.ts'
 
 interface ToName<Kind> {
   readonly kind: Kind
@@ -34,7 +35,25 @@ export interface UnstoreCommand extends ToName<'unstore'> {
   readonly topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]
 }
 
+export interface BeatCommand extends ToName<'consumerBeat'>, ConsumerBeat {
+  /** Those whose ordered groups the member joins. */
+  readonly topics: readonly Omit<StoredTopic, 'offsets'>[]
+}
+
+export interface ConsumerLeaveCommand extends ToName<'consumerLeave'>, KafkaMemberId {
+  /** If given, a member that has joined again since stays. */
+  readonly id?: number | undefined
+  readonly mayReturn?: boolean | undefined
+}
+
+export interface ConfigureCommand extends ToName<'configureKafkaGroup'> {
+  readonly changes: Readonly<Record<string, string | null>>
+}
+
 export type KafkaCommand =
+  | BeatCommand
+  | ConsumerLeaveCommand
+  | ConfigureCommand
   | StoreCommand
   | UnstoreCommand
   | (ToName<'classicJoin'> & ClassicJoin)
@@ -50,6 +69,9 @@ export interface KafkaResults {
   classicJoin: Done | KafkaRejection
   classicSync: Done | KafkaRejection
   classicLeave: { readonly answers: readonly (KafkaRejection | null)[] }
+  consumerBeat: ConsumerState | KafkaRejection
+  consumerLeave: Done | KafkaRejection
+  configureKafkaGroup: Done
   deleteKafkaGroup: Done | KafkaRejection
 }
 
@@ -59,6 +81,9 @@ const KINDS: Readonly<Record<KafkaCommand['kind'], true>> = {
   classicJoin: true,
   classicSync: true,
   classicLeave: true,
+  consumerBeat: true,
+  consumerLeave: true,
+  configureKafkaGroup: true,
   deleteKafkaGroup: true,
 }
 

@@ -1,10 +1,12 @@
 import type { ResultOf } from '../commands.ts'
 import type { ConsumerGroupAdmin } from '../group-admin.ts'
+import type { GroupMembership } from '../membership.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
 import type { ShardState } from '../shard-state.ts'
 import { sortedById, type ConsumerGroup } from '../state.ts'
 import { ClassicGroups } from './classic.ts'
 import type { KafkaCommand } from './commands.ts'
+import { KafkaConsumerRules } from './consumers.ts'
 import { KafkaOffsets } from './offsets.ts'
 import { KafkaRegistry } from './registry.ts'
 import { hasKafkaMembers, type KafkaGroup } from './state.ts'
@@ -13,16 +15,29 @@ import { hasKafkaMembers, type KafkaGroup } from './state.ts'
 export class KafkaMachine {
   readonly registry: KafkaRegistry
   readonly offsets: KafkaOffsets
+  readonly consumers: KafkaConsumerRules
   readonly #state: ShardState
   readonly #admin: ConsumerGroupAdmin
   readonly #classic: ClassicGroups
 
-  constructor(state: ShardState, admin: ConsumerGroupAdmin, partitions: OrderedPartitions) {
+  constructor(
+    state: ShardState,
+    admin: ConsumerGroupAdmin,
+    partitions: OrderedPartitions,
+    membership: GroupMembership,
+  ) {
     this.#state = state
     this.#admin = admin
     this.registry = new KafkaRegistry(state)
     this.offsets = new KafkaOffsets(state, admin, partitions)
     this.#classic = new ClassicGroups(state, partitions, this.registry)
+    this.consumers = new KafkaConsumerRules({
+      state,
+      partitions,
+      membership,
+      registry: this.registry,
+      offsets: this.offsets,
+    })
   }
 
   execute(command: KafkaCommand): ResultOf {
@@ -41,6 +56,12 @@ export class KafkaMachine {
         return this.#classic.sync(name, command)
       case 'classicLeave':
         return this.#classic.leave(name, command.members)
+      case 'consumerBeat':
+        return this.consumers.beat(command)
+      case 'consumerLeave':
+        return this.consumers.leave(command)
+      case 'configureKafkaGroup':
+        return this.registry.configure(command)
       case 'deleteKafkaGroup':
         return this.#delete(name, command.groups)
     }
@@ -65,9 +86,9 @@ export class KafkaMachine {
   }
 
   #delete(name: string, ids: readonly number[]): ResultOf<'deleteKafkaGroup'> {
-    const { kafka, named } = this.#state
+    const { kafka } = this.#state
     const kafkaGroup = kafka.groups.get(name)
-    const groups = [...(named.get(name) ?? [])].sort((a, b) => a.id - b.id)
+    const groups = this.#state.groupsNamed(name)
     if (hasKafkaMembers(kafkaGroup) || groups.some((group) => group.members.size + group.deliveries.size > 0))
       return { rejected: 'NON_EMPTY_GROUP' }
     const chosen = new Set(ids)

@@ -54,7 +54,12 @@ export class KafkaOffsets {
       this.#state.markUsed(group)
       for (const stored of offsets) {
         const partition = group.partitions[stored.partition]
-        if (partition !== undefined) this.#put(partition, stored, isByOwner && partition.owner !== undefined)
+        if (partition === undefined) continue
+        const isOwned = isByOwner && partition.owner !== undefined
+        // The owner has not learnt of an operator's seek yet. Its commit counts as the earlier of the two.
+        const isSought =
+          isOwned && partition.cause !== 'assigned' && group.members.get(partition.owner!)!.kafka
+        if (!isSought) this.#put(partition, stored, isOwned)
       }
     }
   }

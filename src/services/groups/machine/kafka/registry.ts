@@ -1,5 +1,7 @@
 import { GROUP_LIMITS } from '../../port/settings.ts'
+import type { ResultOf } from '../commands.ts'
 import type { ShardState } from '../shard-state.ts'
+import type { ConfigureCommand } from './commands.ts'
 import { newKafkaGroup, type KafkaGroup } from './state.ts'
 
 /** Tools can still see a group for this long after its last member has left, even if it has no offsets. */
@@ -19,6 +21,20 @@ export class KafkaRegistry {
     if (!kafka.groups.has(name) && kafka.groups.size < GROUP_LIMITS.groupsPerShard)
       kafka.addGroup(newKafkaGroup(++this.#state.serial, name))
     return kafka.groups.get(name)
+  }
+
+  configure({ name, changes }: ConfigureCommand): ResultOf<'configureKafkaGroup'> {
+    const { kafka, named } = this.#state
+    const group = this.findOrAdd(name)
+    if (group === undefined) {
+      const detail = `Group '${name}' cannot be created, because its shard holds at most ${GROUP_LIMITS.groupsPerShard} groups.`
+      return { error: 'too-many-groups', detail }
+    }
+    const entries = Object.entries({ ...group.settings, ...changes })
+    group.settings = Object.fromEntries(entries.filter(([, value]) => value !== null))
+    kafka.save(group)
+    kafka.removeIfUnused(name, named)
+    return {}
   }
 
   /** For a group whose last member has left. */

@@ -1,6 +1,13 @@
 // What a shard stores about Kafka's groups besides their offsets. The conventions of ../state.ts apply.
 import { DeadlineHeap } from '../../../../replication/replica/deadline-heap.ts'
-import { KAFKA_GROUP_LIMITS, type ClassicProfile, type KafkaProtocol } from '../../port/kafka.ts'
+import type { ConsumerProfile } from '../../port/kafka-consumers.ts'
+import type { KafkaGroupSettings } from '../../port/kafka-settings.ts'
+import {
+  KAFKA_GROUP_LIMITS,
+  type ClassicProfile,
+  type KafkaMemberId,
+  type KafkaProtocol,
+} from '../../port/kafka.ts'
 
 /** The last quarter of a shard's bytes is for groups that use few, so that large ones do not stop them. */
 const BYTES_UNRESERVED = KAFKA_GROUP_LIMITS.shardBytes * 0.75
@@ -27,12 +34,15 @@ export interface KafkaGroup {
   /** Classic: the protocol and the leader of the generation. */
   classicProtocol: string
   leader: string
+  settings: KafkaGroupSettings
 
   // The remaining fields are not part of the group's row.
   /** Those of the classic protocol, by member id. */
   readonly members: Map<string, ClassicMember>
   /** How many of them subscribe to a topic, by its id. */
   readonly subscribers: Map<string, number>
+  /** Those of the other two protocols, by member id. */
+  readonly consumers: Map<string, KafkaConsumer>
   bytes: number
 }
 
@@ -47,15 +57,37 @@ export interface ClassicMember extends ClassicProfile {
   readonly assignment: string | undefined
 }
 
-export type KafkaEntity = KafkaGroup | ClassicMember
+/** A partition of an ordered group, and the epoch in which a member got it. */
+export type Holding = readonly [group: number, partition: number, since: number]
+
+/** A member of KIP-848 or of a share group. */
+export interface KafkaConsumer extends KafkaMemberId {
+  readonly kind: 'consumer'
+  readonly group: KafkaGroup
+  /** A serial number, which each join renews. */
+  readonly id: number
+  readonly profile: ConsumerProfile
+  readonly sessionMs: number
+  readonly epoch: number
+  /** The newest epoch that it is known to have received. */
+  readonly previousEpoch: number
+  /** What it was assigned, and has not given up yet. */
+  readonly held: readonly Holding[]
+  /** A static member has stopped, and keeps its place for the next process. */
+  readonly isAway: true | undefined
+}
+
+export type KafkaEntity = KafkaGroup | ClassicMember | KafkaConsumer
 
 /** The order is stored on disk: add fields only at the end. */
 // prettier-ignore
 export const KAFKA_ROW_FIELDS = {
   kafkaGroup: ['id', 'name', 'protocol', 'generation', 'dueAt', 'protocolType', 'phase', 'phaseEndsAt', 'gatherUntil',
-    'classicProtocol', 'leader'] satisfies (keyof KafkaGroup)[],
+    'classicProtocol', 'leader', 'settings'] satisfies (keyof KafkaGroup)[],
   classicMember: ['id', 'member', 'instance', 'clientId', 'clientHost', 'sessionMs', 'rebalanceMs', 'protocols',
     'topicIds', 'isJoining', 'assignment'] satisfies (keyof ClassicMember)[],
+  consumer: ['id', 'member', 'instance', 'profile', 'sessionMs', 'epoch', 'previousEpoch', 'held',
+    'isAway'] satisfies (keyof KafkaConsumer)[],
 }
 
 export function newKafkaGroup(id: number, name: string): KafkaGroup {
@@ -72,6 +104,8 @@ export function newKafkaGroup(id: number, name: string): KafkaGroup {
     gatherUntil: 0,
     classicProtocol: '',
     leader: '',
+    settings: {},
+    consumers: new Map(),
     members: new Map(),
     subscribers: new Map(),
     bytes: 0,
@@ -80,7 +114,7 @@ export function newKafkaGroup(id: number, name: string): KafkaGroup {
 
 /** In any protocol. */
 export function hasKafkaMembers(group: KafkaGroup | undefined): boolean {
-  return group !== undefined && group.members.size > 0
+  return group !== undefined && group.members.size + group.consumers.size > 0
 }
 
 export function storedBytes(texts: readonly string[]): number {
@@ -90,6 +124,15 @@ export function storedBytes(texts: readonly string[]): number {
 export function memberBytes(member: ClassicProfile & { readonly assignment?: string | undefined }): number {
   const { instance = '', clientId, protocols, topicIds, assignment = '' } = member
   return storedBytes([member.member, instance, clientId, assignment, ...protocols.flat()].concat(topicIds))
+}
+
+export function consumerBytes({
+  member,
+  instance = '',
+  profile,
+}: Pick<KafkaConsumer, 'member' | 'instance' | 'profile'>): number {
+  const { clientId, rack = '', regex = '', topicNames } = profile
+  return storedBytes([member, instance, clientId, rack, regex].concat(topicNames))
 }
 
 /** Holds the Kafka groups of a shard. It keeps totals and deadlines in step with them, and notes what changed. */
@@ -125,11 +168,11 @@ export class KafkaState {
     this.#markDirty(group, false)
   }
 
-  /** Removes the row of a group that has neither members nor offsets, unless its last member has only just left. */
+  /** Removes the row of a group that has no members, offsets or settings, unless its last member has only just left. */
   removeIfUnused(name: string, named: ReadonlyMap<string, unknown>): void {
     const group = this.groups.get(name)
-    if (group !== undefined && group.dueAt === undefined && !hasKafkaMembers(group) && !named.has(name))
-      this.removeGroup(group)
+    if (group === undefined || group.dueAt !== undefined || hasKafkaMembers(group) || named.has(name)) return
+    if (Object.keys(group.settings).length === 0) this.removeGroup(group)
   }
 
   addMember(member: ClassicMember): void {
@@ -142,6 +185,18 @@ export class KafkaState {
     member.group.members.delete(member.member)
     this.#count(member, -1)
     this.#markDirty(member, false)
+  }
+
+  addConsumer(consumer: KafkaConsumer): void {
+    consumer.group.consumers.set(consumer.member, consumer)
+    this.#total(consumer.group, consumerBytes(consumer), 1)
+    this.save(consumer)
+  }
+
+  removeConsumer(consumer: KafkaConsumer): void {
+    consumer.group.consumers.delete(consumer.member)
+    this.#total(consumer.group, consumerBytes(consumer), -1)
+    this.#markDirty(consumer, false)
   }
 
   /** Whether members of the classic protocol subscribe to the group's topic. They then hold all its partitions. */
@@ -160,15 +215,18 @@ export class KafkaState {
 
   #count(member: ClassicMember, sign: 1 | -1): void {
     const { group } = member
-    const bytes = sign * memberBytes(member)
-    group.bytes += bytes
-    this.totals.bytes += bytes
-    this.totals.members += sign
+    this.#total(group, memberBytes(member), sign)
     for (const topicId of member.topicIds) {
       const count = (group.subscribers.get(topicId) ?? 0) + sign
       if (count > 0) group.subscribers.set(topicId, count)
       else group.subscribers.delete(topicId)
     }
+  }
+
+  #total(group: KafkaGroup, bytes: number, sign: 1 | -1): void {
+    group.bytes += sign * bytes
+    this.totals.bytes += sign * bytes
+    this.totals.members += sign
   }
 
   #markDirty(entity: KafkaEntity, exists: boolean): void {

@@ -1,7 +1,8 @@
 // Read-only views of Kafka's groups.
 import type { KafkaGroupDescription, KafkaGroupSummary, KafkaOffset } from '../../port/kafka.ts'
 import { sortedById, type ConsumerGroup } from '../state.ts'
-import type { ClassicMember, KafkaGroup } from './state.ts'
+import { consumersStateOf } from './consumer-views.ts'
+import { hasKafkaMembers, type ClassicMember, type KafkaGroup } from './state.ts'
 
 const CLASSIC_STATES = { joining: 'PreparingRebalance', syncing: 'CompletingRebalance', stable: 'Stable' }
 
@@ -23,9 +24,12 @@ export function kafkaOffsetsOf({ partitions }: ConsumerGroup): KafkaOffset[] {
 
 /** `groups` are the consumer groups with the name. Kafka's tools also see those that only other workers use. */
 export function kafkaStatusOf(
-  group: KafkaGroup | undefined,
+  row: KafkaGroup | undefined,
   groups: readonly ConsumerGroup[],
-): Omit<KafkaGroupSummary, 'name' | 'groups'> {
+): Omit<KafkaGroupSummary, 'name' | 'groups'> | undefined {
+  // The row of a group that never had a member only holds settings.
+  const group = row?.protocolType === '' && !hasKafkaMembers(row) ? undefined : row
+  if (group === undefined && groups.length === 0) return undefined
   const isShare = groups.every(({ mode }) => mode === 'queue')
   const { protocol, protocolType } = group ?? {
     protocol: isShare ? 'share' : 'classic',
@@ -33,6 +37,8 @@ export function kafkaStatusOf(
   }
   if (group !== undefined && group.members.size > 0)
     return { protocol, protocolType, state: CLASSIC_STATES[group.phase] }
+  if (group !== undefined && group.consumers.size > 0)
+    return { protocol, protocolType, state: consumersStateOf(group, groups) }
   return {
     protocol,
     protocolType,

@@ -1,0 +1,129 @@
+// What Kafka's tools do with KIP-848 groups, share groups and the settings of groups. The rights are those of kafka-admin.ts.
+import type { Topic } from '../../../base/topic.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import type { ConsumerProtocol } from '../../../services/groups/port/kafka-consumers.ts'
+import {
+  shareQueueConfig,
+  shareQueueStart,
+  type KafkaGroupSettings,
+} from '../../../services/groups/port/kafka-settings.ts'
+import { isKafkaRejection, type KafkaRejection } from '../../../services/groups/port/kafka.ts'
+import type { GroupPosition } from '../../../services/groups/port/status.ts'
+import { auditSuccess } from '../audit.ts'
+import type { Caller } from '../caller.ts'
+import { findTopic } from '../topics.ts'
+import { findKafkaGroup } from './kafka-admin.ts'
+import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { groupChange } from './kafka-offsets.ts'
+import { resolvePositions } from './lookup.ts'
+
+/** It leaves out the topics that the caller may not see. Errors: those of `findKafkaGroup`. */
+export async function describeConsumerGroup(caller: Caller, name: string, protocol: ConsumerProtocol) {
+  const summary = await findKafkaGroup(caller, name)
+  if (isKafkaRejection(summary)) return summary
+  const found = await caller.ports.kafkaConsumers.describe(kafkaGroupRef(caller, name), protocol)
+  payForGroupData(caller, found)
+  if (isKafkaRejection(found)) return found
+  const maySee = (topic: string) => permits(caller.principal.grants, 'see-topic', { topic })
+  const members = found.members.map((member) => ({
+    ...member,
+    profile: { ...member.profile, topicNames: member.profile.topicNames.filter(maySee) },
+    held: member.held.filter(({ topic }) => maySee(topic)),
+    kept: member.kept.filter(({ topic }) => maySee(topic)),
+  }))
+  return { ...summary, ...found, members }
+}
+
+/** Without `topics`, of all that the caller may see. Errors: those of `findKafkaGroup`. */
+export async function readShareOffsets(caller: Caller, name: string, topics: readonly string[] | undefined) {
+  const found = await findKafkaGroup(caller, name)
+  const all = topics ?? (isKafkaRejection(found) ? [] : found.groups.map(({ topic }) => topic))
+  const visible = all.filter((topic) => permits(caller.principal.grants, 'see-group', { topic, group: name }))
+  const progress = await caller.ports.kafkaConsumers.progress(kafkaGroupRef(caller, name), visible)
+  caller.meter.payPartitions(progress.reduce((sum, { partitions }) => sum + partitions.length, 0))
+  return progress
+}
+
+/** Kafka changes offsets only in a share group without members. Errors: those of `findKafkaGroup`. */
+export async function checkShareGroupEmpty(caller: Caller, name: string): Promise<object | KafkaRejection> {
+  const found = await findKafkaGroup(caller, name)
+  if (isKafkaRejection(found) || found.state === 'Empty') return {}
+  if (found.protocol === 'share') return { rejected: 'NON_EMPTY_GROUP' }
+  return { rejected: 'GROUP_ID_NOT_FOUND', detail: `Group '${name}' is not a share group.` }
+}
+
+/** Creates the queue if it is missing. Errors: those of `Caller.authorize`, `ConsumerGroups.create` and `ConsumerGroups.alter`. */
+export async function seekShareQueue(
+  caller: Caller,
+  name: string,
+  topic: Topic,
+  seek: readonly GroupPosition[],
+): Promise<void> {
+  const { groups, kafkaConsumers } = caller.ports
+  caller.authorize({ rule: 'manage', topic: topic.name })
+  const ref = { ...kafkaGroupRef(caller, name), topic }
+  if ((await groups.find(ref))?.mode === 'queue') {
+    await groups.alter(ref, { seek }, undefined)
+    return auditSuccess(caller, groupChange('seekGroup', topic.name, name, { positions: seek }))
+  }
+  const { settings } = await kafkaConsumers.lookUp(ref)
+  const defaults = await resolvePositions(caller, topic, shareQueueStart(settings, Date.now()))
+  // The last position of a partition counts.
+  await groups.create(ref, {
+    mode: 'queue',
+    config: shareQueueConfig(settings),
+    starts: [...defaults, ...seek],
+  })
+  auditSuccess(caller, groupChange('createGroup', topic.name, name, { mode: 'queue', positions: seek }))
+}
+
+/** Returns false if the topic has no such queue. Errors: those of `Caller.authorize` and `ConsumerGroups.delete`. */
+export async function deleteShareQueue(caller: Caller, name: string, topic: Topic): Promise<boolean> {
+  const { groups } = caller.ports
+  caller.authorize({ rule: 'manage', topic: topic.name })
+  const ref = { ...kafkaGroupRef(caller, name), topic }
+  const found = await groups.find(ref)
+  if (found?.mode !== 'queue') return false
+  await groups.delete({ ...ref, id: found.id }, undefined)
+  auditSuccess(caller, groupChange('deleteGroup', topic.name, name))
+  return true
+}
+
+/** Errors: those of `findKafkaGroup`. */
+export async function readKafkaSettings(caller: Caller, name: string): Promise<KafkaGroupSettings> {
+  await findKafkaGroup(caller, name)
+  return (await caller.ports.kafkaConsumers.lookUp(kafkaGroupRef(caller, name))).settings
+}
+
+/**
+ * It needs `manage` on each topic that has the group, or `join` if none has. A changed lock or limit also applies to the queues
+ * that exist. Errors: those of `findKafkaGroup`, `Caller.authorize` and `KafkaConsumers.configure`.
+ */
+export async function changeKafkaSettings(
+  caller: Caller,
+  name: string,
+  changes: Readonly<Record<string, string | null>>,
+  isDryRun: boolean,
+): Promise<void> {
+  const { ports, meter } = caller
+  const found = await findKafkaGroup(caller, name)
+  const groups = isKafkaRejection(found) ? [] : found.groups
+  if (groups.length === 0) caller.authorize({ rule: 'join', group: name })
+  for (const { topic } of groups) caller.authorize({ rule: 'manage', topic })
+  if (isDryRun) return
+  const ref = kafkaGroupRef(caller, name)
+  await ports.kafkaConsumers.configure(ref, changes)
+  const path = `kafka/groups/${encodeURIComponent(name)}`
+  auditSuccess(caller, { operationId: 'alterGroup', path, changes: new Map(Object.entries(changes)) })
+
+  const { leaseMs, attemptsMax } = shareQueueConfig((await ports.kafkaConsumers.lookUp(ref)).settings)
+  const config = {
+    ...('share.record.lock.duration.ms' in changes && { leaseMs }),
+    ...('share.delivery.count.limit' in changes && { attemptsMax }),
+  }
+  for (const { id, topic, mode } of Object.keys(config).length > 0 ? groups : []) {
+    if (mode !== 'queue') continue
+    meter.pay('requestsPerSecond', 1)
+    await ports.groups.alter({ ...ref, id, topic: await findTopic(caller, topic) }, { config }, undefined)
+  }
+}

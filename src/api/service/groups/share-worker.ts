@@ -1,0 +1,222 @@
+import { hasCode, SynodError } from '../../../base/errors.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import { LightAbort, type WaitSignal } from '../../../base/time/light-abort.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Fetched, Settlement } from '../../../services/groups/port/groups.ts'
+import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
+import type { RecordId } from '../../../services/groups/port/status.ts'
+import type { Caller } from '../caller.ts'
+import { fetchDelivery, recordIdText, settleDelivery } from './deliveries.ts'
+import { HeldDeliveries } from './held-deliveries.ts'
+import { createShareQueue } from './kafka-consumers.ts'
+import { consumeNeed } from './lookup.ts'
+
+/** Remembering this many records takes about as much memory as a reader of a partition. */
+const RECORDS_PER_PLACE = 50
+const WAIT_MS_MAX = 30_000
+const BYTES_MAX = 16 * 1024 * 1024
+/** A share consumer expects that a record which nobody wants is gone, so parked ones must not fill the queue. */
+const FAILURES = {
+  release: { delayMs: 0, mayDismiss: true, reason: 'A Kafka consumer released the record.' },
+  reject: { park: true, mayDismiss: true, reason: 'A Kafka consumer rejected the record.' },
+} as const
+
+export type ShareVerdict = RecordId & { readonly as: 'accept' | 'renew' | keyof typeof FAILURES }
+
+export interface ShareSource {
+  readonly topic: Topic
+  /** Ascending. */
+  readonly partitions: readonly number[]
+}
+
+export interface ShareLimits {
+  readonly recordsMax: number
+  readonly bytesMax: number
+  readonly waitMs: number
+  readonly signal: WaitSignal
+}
+
+export type ShareOutcome = ShareSource & ({ readonly fetched: Fetched } | { readonly error: unknown })
+
+class NoRoom extends Error {}
+
+/** Works in the queues of one name for a client that names records by their offsets, so this keeps the tokens. */
+export class ShareWorker {
+  /** Of the last delivery. */
+  leaseMs: number | undefined
+  readonly #caller: Caller
+  readonly #group: string
+  readonly #name: string
+  /** By topic id. */
+  readonly #held = new Map<string, { readonly topic: Topic; readonly deliveries: HeldDeliveries }>()
+  readonly #places: Claim
+  #turn = 0
+  #isEnded = false
+
+  /** Error: 'overloaded'. */
+  constructor(caller: Caller, group: string, name: string) {
+    this.#caller = caller
+    this.#group = group
+    this.#name = name.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
+    this.#places = caller.account.take('readers', 1)
+  }
+
+  /** Leases records of several topics. It waits only if none has any, and leaves out the topics that have nothing to report. */
+  async fetch(sources: readonly ShareSource[], limits: ShareLimits): Promise<ShareOutcome[]> {
+    const caller = this.#caller
+    const start = this.#turn++ % Math.max(1, sources.length)
+    const inTurn = [...sources.slice(start), ...sources.slice(0, start)]
+    caller.meter.payPartitions(sources.reduce((sum, { partitions }) => sum + partitions.length, 0))
+    // Waiting in several queues would end with the first delivery, however many records the others have.
+    let outcomes = sources.length > 1 ? await this.#round(inTurn, { ...limits, waitMs: 0 }) : []
+    if (sources.length === 1 || (limits.waitMs > 0 && !outcomes.some((outcome) => 'fetched' in outcome)))
+      outcomes = await this.#round(inTurn, limits)
+    return outcomes.map((outcome) => {
+      try {
+        caller.authorize(consumeNeed(this.#addressIn(outcome.topic)))
+        return outcome
+      } catch (error) {
+        return { topic: outcome.topic, partitions: outcome.partitions, error }
+      }
+    })
+  }
+
+  /** Call it before each fetch, with the partitions that the protocol remembers for the client. */
+  chargeFor(partitionCount: number): void {
+    if (this.#isEnded) return
+    let recordCount = 0
+    for (const [id, { deliveries }] of this.#held) {
+      // A late settlement still counts until another worker gets the record.
+      deliveries.removeExpired(this.#nowMs() - (this.leaseMs ?? 0))
+      recordCount += deliveries.recordCount
+      if (deliveries.recordCount === 0) this.#held.delete(id)
+    }
+    const more = 1 + partitionCount + Math.floor(recordCount / RECORDS_PER_PLACE) - this.#places.amount
+    if (more > 0) this.#caller.account.grow(this.#places, more)
+    else this.#places.give(-more)
+  }
+
+  holds(topic: Topic, record: RecordId): boolean {
+    return this.#held.get(topic.id)?.deliveries.deliveryOf(record) !== undefined
+  }
+
+  /**
+   * Settles records that `holds` confirms, and returns those that have gone to another worker. To renew one record renews its
+   * whole delivery. Errors: those of `settleDelivery`.
+   */
+  async settle(topic: Topic, verdicts: readonly ShareVerdict[]): Promise<RecordId[]> {
+    const { deliveries } = this.#held.get(topic.id)!
+    const byDelivery = new Map<string, ShareVerdict[]>()
+    for (const verdict of verdicts) {
+      const delivery = deliveries.deliveryOf(verdict)!
+      if (!byDelivery.has(delivery)) byDelivery.set(delivery, [])
+      byDelivery.get(delivery)!.push(verdict)
+    }
+    const settling = Array.from(byDelivery, async ([delivery, own]) => {
+      const settlement = settlementOf(delivery, own)
+      const { lost, leaseMs } = await settleDelivery(this.#caller, this.#addressIn(topic), settlement)
+      const named = new Set(own.map(recordIdText))
+      const namedLost = lost.filter((record) => named.has(recordIdText(record)))
+      deliveries.remove(delivery, [...own.filter(({ as }) => as !== 'renew'), ...namedLost])
+      const held = deliveries.get(delivery)
+      if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#nowMs() + leaseMs
+      return namedLost
+    })
+    return (await Promise.all(settling)).flat()
+  }
+
+  /** Gives back all records. `abandoned` counts as an attempt, because a record may have killed the client. It never rejects. */
+  async end(as: 'released' | 'abandoned'): Promise<void> {
+    const { ports, meter } = this.#caller
+    const rest = { as, reason: 'The connection of a Kafka consumer ended.' }
+    const settling = [...this.#held.values()].flatMap(({ topic, deliveries }) => {
+      const ref = { topic, name: this.#group, holder: meter.holder }
+      return deliveries.all().map(({ delivery }) => ports.groups.settle(ref, { delivery, rest }))
+    })
+    this.#isEnded = true
+    this.#held.clear()
+    this.#places.release()
+    // If a settlement fails, its lease expires.
+    await Promise.allSettled(settling)
+  }
+
+  async #round(sources: readonly ShareSource[], limits: ShareLimits): Promise<ShareOutcome[]> {
+    const { recordsMax, signal } = limits
+    const bytesMax = Math.min(limits.bytesMax, BYTES_MAX)
+    const waitMs = Math.min(limits.waitMs, WAIT_MS_MAX)
+    const share = (total: number) => Math.max(1, Math.floor(total / sources.length))
+    const aborts = sources.map(() => new LightAbort())
+    const stop = () => aborts.forEach((abort) => abort.abort())
+    const outcomes: ShareOutcome[] = []
+    let [recordCount, byteCount] = [0, 0]
+    const take = (source: ShareSource, fetched: Fetched): void => {
+      const { delivery, records, leaseMs } = fetched
+      if (delivery === undefined) return
+      const isFull = recordCount + records.length > recordsMax || byteCount >= bytesMax
+      if (this.#isEnded || signal.aborted || (isFull && recordCount > 0)) throw new NoRoom()
+      recordCount += records.length
+      for (const { record } of records) byteCount += record.value.length
+      const ids = records.map(({ partition, record: { offset } }) => ({ partition, offset }))
+      this.#deliveriesOf(source.topic).add(delivery, ids, this.#nowMs() + leaseMs)
+      this.leaseMs = fetched.terms?.leaseMs ?? leaseMs
+      outcomes.push({ ...source, fetched })
+      if (waitMs > 0) stop()
+    }
+    if (signal.aborted) return outcomes
+    signal.addEventListener('abort', stop)
+    const fetching = sources.map(async (source, index) => {
+      const request = { limit: share(recordsMax), bytesMax: share(bytesMax), waitMs, signal: aborts[index]! }
+      await this.#fetchFrom(source, request, (fetched) => take(source, fetched)).catch((error: unknown) => {
+        if (!(error instanceof NoRoom)) outcomes.push({ ...source, error })
+      })
+    })
+    await Promise.all(fetching)
+    signal.removeEventListener('abort', stop)
+    return outcomes
+  }
+
+  async #fetchFrom(
+    { topic, partitions }: ShareSource,
+    limits: { limit: number; bytesMax: number; waitMs: number; signal: LightAbort },
+    take: (fetched: Fetched) => void,
+  ): Promise<void> {
+    const only = partitions.length < topic.partitions.length ? partitions : undefined
+    const request = { ...limits, mode: 'queue', worker: this.#name, partitions: only } as const
+    const fetch = () =>
+      fetchDelivery(
+        this.#caller,
+        this.#addressIn(topic),
+        { ...request, from: undefined, mayCreate: false },
+        (fetched, { id }) => {
+          if (id !== topic.id) throw new SynodError('topic-deleted', `Topic '${topic.name}' was deleted.`)
+          take(fetched)
+        },
+      )
+    await fetch().catch(async (error: unknown) => {
+      if (!hasCode(error, 'group-not-found') || error.facts['deleted'] === true) throw error
+      await createShareQueue(this.#caller, this.#group, topic)
+      await fetch()
+    })
+  }
+
+  #deliveriesOf(topic: Topic): HeldDeliveries {
+    if (!this.#held.has(topic.id)) this.#held.set(topic.id, { topic, deliveries: new HeldDeliveries() })
+    return this.#held.get(topic.id)!.deliveries
+  }
+
+  #addressIn(topic: Topic) {
+    return { topic: topic.name, group: this.#group }
+  }
+
+  #nowMs(): number {
+    return this.#caller.options.timers.nowMs()
+  }
+}
+
+function settlementOf(delivery: string, verdicts: readonly ShareVerdict[]): Settlement {
+  const failed = verdicts.flatMap(({ as, ...id }) =>
+    as === 'release' || as === 'reject' ? { ...id, ...FAILURES[as] } : [],
+  )
+  const done = verdicts.filter(({ as }) => as === 'accept')
+  return { delivery, done, failed, extend: verdicts.some(({ as }) => as === 'renew') || undefined }
+}

@@ -1,0 +1,50 @@
+import { compileNameRegex, RegexMistake } from '../../../base/filter/name-regex.ts'
+import { FilterSteps, TooManySteps } from '../../../base/filter/steps.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import { ClientGone, type Caller } from '../caller.ts'
+import { READER_SCHEDULER } from '../read/scheduler.ts'
+import { visibleTopics } from '../topics.ts'
+
+/** A few milliseconds. Ordinary expressions take about two steps for each character of the name. */
+const NAME_STEPS_MAX = 50_000
+/** Checking the grants for a topic takes about this many steps. */
+const TOPIC_STEPS = 20
+/** A step takes about as long as sending this many bytes. */
+const STEP_BYTES = 8
+
+interface Matches extends Pick<Caller, 'principal'> {
+  readonly regex: string
+  readonly changeCount: number
+  readonly names: readonly string[]
+}
+
+/** The last result of each connection. A heartbeat therefore looks at all topics only if one has come or gone. */
+const latest = new WeakMap<Caller, Matches>()
+
+/** The topics that the caller may read, and whose whole name the expression covers. Error: `RegexMistake`. */
+export async function topicsMatching(caller: Caller, regex: string): Promise<readonly string[]> {
+  const { ports, principal, account, meter } = caller
+  const changeCount = ports.topics.changeCount()
+  const known = latest.get(caller)
+  if (known?.regex === regex && known.principal === principal && known.changeCount === changeCount)
+    return known.names
+  const covers = compileNameRegex(regex)
+  const names: string[] = []
+  let stepCount = 0
+  try {
+    for (const { name } of visibleTopics(caller)) {
+      const steps = new FilterSteps(NAME_STEPS_MAX)
+      if (permits(principal.grants, 'read', { topic: name }) && covers(name, steps)) names.push(name)
+      stepCount += TOPIC_STEPS + steps.count
+      const turn = READER_SCHEDULER.enter((TOPIC_STEPS + steps.count) * STEP_BYTES, account.turn)
+      if (turn !== undefined) await turn
+      if (account.isEnded) throw new ClientGone()
+    }
+  } catch (error) {
+    throw error instanceof TooManySteps ? new RegexMistake('it takes too long to match') : error
+  } finally {
+    meter.payScan(stepCount / TOPIC_STEPS)
+  }
+  latest.set(caller, { regex, principal, changeCount, names })
+  return names
+}

@@ -1,0 +1,46 @@
+import {
+  describeConsumers,
+  hearConsumer,
+  lookUpConsumer,
+  readShareProgress,
+} from './coordinator/kafka/consumer-requests.ts'
+import type { KafkaGroupCalls } from './kafka-groups.ts'
+import type { ConsumerProtocol, KafkaConsumers } from './port/kafka-consumers.ts'
+import type { ShardRouter } from './shard-router.ts'
+
+/** Serves the members of KIP-848 and of share groups at the client's broker. */
+export function kafkaConsumerCalls(shards: ShardRouter, groups: KafkaGroupCalls): KafkaConsumers {
+  const beat = shards.define('kafka.beat', 'idempotent', hearConsumer)
+  const lookUp = shards.define(
+    'kafka.lookUp',
+    'read-only',
+    ({ leadership }, ask: { name: string; member: string | undefined }) =>
+      lookUpConsumer(leadership, ask.name, ask.member),
+  )
+  const describe = shards.define(
+    'kafka.consumers',
+    'read-only',
+    ({ leadership }, ask: [string, ConsumerProtocol]) => describeConsumers(leadership, ...ask),
+  )
+  const progress = shards.define(
+    'kafka.progress',
+    'read-only',
+    ({ leadership }, ask: [string, readonly string[]]) => readShareProgress(leadership, ...ask),
+  )
+  return {
+    lookUp: (ref, member) => groups.call(ref, lookUp, { name: ref.name, member }),
+    async heartbeat(ref, fields, subscribed) {
+      await groups.requirePlaced(ref.name, subscribed)
+      const joined = fields.protocol === 'share' ? [] : subscribed
+      const topics = joined.map(({ id, partitions }) => ({ topicId: id, partitions: partitions.length }))
+      return groups.call(ref, beat, { ...fields, kind: 'consumerBeat', name: ref.name, topics })
+    },
+    leave: (ref, { member, instance }, mayReturn) =>
+      groups.submit(ref, { kind: 'consumerLeave', name: ref.name, member, instance, mayReturn }),
+    describe: (ref, protocol) => groups.call(ref, describe, [ref.name, protocol]),
+    progress: (ref, topics) => groups.call(ref, progress, [ref.name, topics]),
+    async configure(ref, changes) {
+      await groups.submit(ref, { kind: 'configureKafkaGroup', name: ref.name, changes })
+    },
+  }
+}

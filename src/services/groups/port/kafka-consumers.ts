@@ -1,0 +1,114 @@
+// The members of Kafka's two newer protocols, whose partitions the coordinator assigns: KIP-848 and share groups.
+import type { Topic } from '../../../base/topic.ts'
+import type { KafkaGroupRef, KafkaMemberId, KafkaProtocol, KafkaRejection } from './kafka.ts'
+import type { KafkaGroupSettings } from './kafka-settings.ts'
+
+/** Replicas enforce these bounds, so changing one needs a new feature level. */
+export const CONSUMER_LIMITS = {
+  topicsPerMember: 1_000,
+  /** The topics of all members together. Each rebalance visits them all. */
+  subscriptionsPerGroup: 20_000,
+} as const
+
+export const CONSUMER_PROTOCOLS = ['consumer', 'share'] as const
+export type ConsumerProtocol = (typeof CONSUMER_PROTOCOLS)[number]
+
+/** The first is the default. */
+export const ASSIGNORS = ['uniform', 'range'] as const
+export type Assignor = (typeof ASSIGNORS)[number]
+
+/** What a member says about itself. */
+export interface ConsumerProfile {
+  readonly clientId: string
+  readonly clientHost: string
+  readonly rack?: string | undefined
+  readonly topicNames: readonly string[]
+  readonly regex?: string | undefined
+  readonly assignor?: Assignor | undefined
+  /** How long it may take to give up a partition. */
+  readonly rebalanceMs: number
+}
+
+export interface TopicPartitions {
+  readonly topicId: string
+  readonly partitions: readonly number[]
+}
+
+export interface ConsumerBeat extends KafkaMemberId {
+  readonly protocol: ConsumerProtocol
+  /** 0 to join. */
+  readonly epoch: number
+  readonly profile: ConsumerProfile
+  /** What the member works on. Undefined if that has not changed. */
+  readonly owned?: readonly TopicPartitions[] | undefined
+  /** Whether missing groups are created. */
+  readonly mayCreate: boolean
+}
+
+export interface ConsumerState {
+  readonly epoch: number
+  readonly heartbeatMs: number
+  /** All that the member may work on. Empty in a share group, whose members work on all partitions. */
+  readonly assignment: readonly TopicPartitions[]
+  /** The ids of the topics that got a new group. */
+  readonly created: readonly string[]
+}
+
+export interface ConsumerLookup {
+  readonly protocol?: KafkaProtocol | undefined
+  readonly settings: KafkaGroupSettings
+  /** Undefined if the group has no such member. */
+  readonly member?: Pick<DescribedConsumer, 'epoch' | 'profile'> | undefined
+  /** The topics that have a queue with the group's name. */
+  readonly queues: readonly string[]
+}
+
+export interface DescribedConsumer extends KafkaMemberId {
+  readonly epoch: number
+  readonly profile: ConsumerProfile
+  /** What the member may be working on, and what it is meant to keep. */
+  readonly held: readonly NamedPartitions[]
+  readonly kept: readonly NamedPartitions[]
+}
+
+export interface NamedPartitions {
+  readonly topic: string
+  readonly partitions: readonly number[]
+}
+
+export interface ConsumerGroupDescription {
+  readonly state: string
+  readonly epoch: number
+  readonly assignor: Assignor
+  readonly members: readonly DescribedConsumer[]
+}
+
+export interface ShareProgress {
+  readonly topic: string
+  /** By partition. `start` is the oldest record that is neither done nor parked. `lag` is missing if the log does not respond. */
+  readonly partitions: readonly { readonly start: number; readonly lag?: number | undefined }[]
+}
+
+/** The general promises and errors of `KafkaGroups` apply. */
+export interface KafkaConsumers {
+  lookUp(group: KafkaGroupRef, member?: string): Promise<ConsumerLookup>
+  /**
+   * `topics`: those that the member's subscription covers now. A share group's queues must exist. Errors:
+   * 'group-config-differs', 'group-not-found', 'too-many-groups'.
+   */
+  heartbeat(
+    group: KafkaGroupRef,
+    beat: ConsumerBeat,
+    topics: readonly Topic[],
+  ): Promise<ConsumerState | KafkaRejection>
+  /** With `mayReturn`, a static member keeps its partitions for the next process with its instance id, until its session ends. */
+  leave(group: KafkaGroupRef, member: KafkaMemberId, mayReturn: boolean): Promise<object | KafkaRejection>
+  describe(
+    group: KafkaGroupRef,
+    protocol: ConsumerProtocol,
+  ): Promise<ConsumerGroupDescription | KafkaRejection>
+  /** Of the queues with the group's name in these topics. */
+  progress(group: KafkaGroupRef, topics: readonly string[]): Promise<readonly ShareProgress[]>
+  /** Null restores a default. The group need not exist. Error: 'too-many-groups'. */
+  configure(group: KafkaGroupRef, changes: Readonly<Record<string, string | null>>): Promise<void>
+}
