@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { shellWord } from '../../src/base/codec/shell-word.ts'
 import { LAG_HISTORY, progressCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
@@ -182,7 +183,7 @@ function Workers({ group }: { group: LoadedGroup }) {
             <a href={topicLink(topic)}>{topic}</a>:
           </p>
           <CodeLine
-            code={`synod work ${topic} --group ${name} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}
+            code={`synod work ${topic} --group ${shellWord(name)} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}
           />
         </>
       )}

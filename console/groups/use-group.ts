@@ -19,7 +19,7 @@ export function useGroup(topic: string, group: string) {
 /** What the calls to a group have in common: the path as text and as parameters, and the right to change it. */
 export function addressOf({ topic, name }: LoadedGroup) {
   return {
-    url: `/v1/topics/${topic}/groups/${name}`,
+    url: `/v1/topics/${topic}/groups/${encodeURIComponent(name)}`,
     path: { topic, group: name },
     manage: ['manage', { topic }] as const,
   }

@@ -1,3 +1,4 @@
+import { shellWord } from '../../src/base/codec/shell-word.ts'
 import { base64Of, decoded, given, KEY_VARIABLE, urlOf, type Call } from './call.ts'
 
 const KEY_HEADER = `-H "Authorization: Bearer $${KEY_VARIABLE}"`
@@ -35,9 +36,4 @@ export function wscatOf(call: Call): string {
 function joined(parts: readonly string[]): string {
   const line = parts.join(' ')
   return line.length <= LINE_MAX && !line.includes('\n') ? line : parts.join(' \\\n  ')
-}
-
-/** Quotes the text as one word of a shell command, unless it is safe as it is. */
-function shellWord(text: string): string {
-  return /^[\w%+,./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

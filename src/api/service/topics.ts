@@ -10,7 +10,7 @@ import {
 import { patternsOf } from '../../services/access/grants.ts'
 import { authorOf } from '../../services/access/principal.ts'
 import { permits } from '../../services/access/requirements.ts'
-import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/settings.ts'
+import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { auditFirstUse, isDenial } from './audit.ts'
 import { hintUrl, type Caller } from './caller.ts'
 

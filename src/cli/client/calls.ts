@@ -1,4 +1,5 @@
 // The calls that several commands make. Errors: those of `ClusterClient`.
+import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine, SynodRecord } from '../../../clients/typescript/src/client.ts'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
@@ -91,14 +92,16 @@ export function recordCount({ partitions }: Schemas['Topic']): number | undefine
 }
 
 /** Errors: `usage`. A URL resolves `..` even if it is percent-encoded, so such a name would address another resource. */
-export function checkedSegment(name: string): string {
-  if (TOPIC_NAME.test(name)) return name
-  throw new CommandError(EXIT.usage, `'${name}' is not a valid name.`, { hint: TOPIC_NAME_HINT })
+export function checkedSegment(name: string, kind: 'topic' | 'group' = 'topic'): string {
+  if (kind === 'topic' ? TOPIC_NAME.test(name) : isGroupName(name)) return name
+  throw new CommandError(EXIT.usage, `'${name}' is not a valid name.`, {
+    hint: kind === 'topic' ? TOPIC_NAME_HINT : GROUP_NAME_HINT,
+  })
 }
 
 /** The path parameters of a group's operations. Errors: as `checkedSegment`. */
 export function groupPath({ topic, name }: NamedGroup): { readonly topic: string; readonly group: string } {
-  return { topic: checkedSegment(topic), group: checkedSegment(name) }
+  return { topic: checkedSegment(topic), group: checkedSegment(name, 'group') }
 }
 
 export async function getGroup({ api }: ClusterClient, group: NamedGroup): Promise<Schemas['GroupStatus']> {

@@ -1,11 +1,12 @@
 import type { Command } from 'commander'
+import { shellWord } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { readCluster, type ClusterOverview } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { shellWord, table } from '../process/text.ts'
+import { table } from '../process/text.ts'
 import { waitFor } from './operation.ts'
 import { withAdminFlags, withAdminOptions, type ClientOptions } from './options.ts'
 

@@ -1,6 +1,7 @@
 // Finds out what a user of the dev cluster needs to get in, and says so.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellWord } from '../../base/codec/shell-word.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { isWellFormedKey } from '../../services/access/keys.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
@@ -8,7 +9,7 @@ import { ClusterClient, dataOf } from '../client/cluster-client.ts'
 import { NO_CREDENTIALS, type ClientCredentials } from '../client/credentials.ts'
 import { isUnauthenticated } from '../client/errors.ts'
 import { outColors } from '../process/output.ts'
-import { countText, shellWord } from '../process/text.ts'
+import { countText } from '../process/text.ts'
 import type { RunningProcess } from '../supervisor/supervisor.ts'
 
 /** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */

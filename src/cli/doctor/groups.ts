@@ -1,3 +1,4 @@
+import { shellWord } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { groupStateText } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
@@ -29,7 +30,7 @@ export async function checkGroups(cluster: ClusterClient): Promise<readonly Find
     const sentence = `Group ${name} of ${topic}: ${groupStateText(verdict)}. ${message}`
     return level === 'ok'
       ? []
-      : [{ about: 'groups', level, sentence, todo: `See: synod group show ${topic} ${name}` }]
+      : [{ about: 'groups', level, sentence, todo: `See: synod group show ${topic} ${shellWord(name)}` }]
   })
   const more = totals.problems + totals.warnings - findings.length
   if (more > 0)

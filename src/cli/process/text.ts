@@ -61,11 +61,6 @@ export function settingsText(config: object): string {
   return lines.join('\n')
 }
 
-/** Quotes a word of a suggested command, if a shell needs that. */
-export function shellWord(text: string): string {
-  return /^[\w./:,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
-}
-
 /** Formats a record as `partition@offset key value`. A key with spaces is in quotes. */
 export function recordText(line: string): string {
   return printable(plainText(line))

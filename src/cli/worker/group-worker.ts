@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Option } from 'commander'
 import { WebSocket } from 'ws'
+import { shellWord } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import {
   createSynodClient,
@@ -9,7 +10,7 @@ import {
   type SynodClient,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
-import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
+import { GROUP_NAME_HINT, isGroupName } from '../../services/groups/port/name.ts'
 import { GROUP_MODES } from '../../services/groups/port/settings.ts'
 import { getGroup, getTopic, readCluster, type NamedGroup } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
@@ -67,8 +68,8 @@ export async function runWorker(
 ): Promise<void> {
   const { group, from, member, concurrency = 1, batch, batchWait, signal } = options
   const cluster = options.cluster.with({ signal })
-  if (!TOPIC_NAME.test(group))
-    throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: TOPIC_NAME_HINT })
+  if (!isGroupName(group))
+    throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: GROUP_NAME_HINT })
   // The library does not wait for a handler that it has aborted.
   const handlers = new Set<Promise<void>>()
   try {
@@ -219,7 +220,7 @@ class GroupNotes {
 
 function idleText(group: Schemas['GroupStatus'], member: string | undefined): string | undefined {
   const { topic, name, mode, paused, members, partitions, config } = group
-  if (paused) return `The group is paused. To continue: synod group resume ${topic} ${name}`
+  if (paused) return `The group is paused. To continue: synod group resume ${topic} ${shellWord(name)}`
   if (mode === 'queue' || partitions.some(({ owner }) => owner === member)) return undefined
   const advice =
     members.length > partitions.length

@@ -31,13 +31,13 @@ const NAME_PATTERN = '(?:[\\w.-]{1,249}\\*?|\\*)'
 /** The source of a regular expression for a key grant up to its key. */
 export const KEY_GRANT_START = `(?:read|produce):${NAME_PATTERN}/`
 export const GRANT = new RegExp(
-  `^(?:observe|operate|admin|(?:read|produce|manage|join):${NAME_PATTERN}|` +
+  `^(?:observe|operate|admin|(?:read|produce|manage):${NAME_PATTERN}|join:(?:${ENCODED_BYTE}{1,255}\\*?|\\*)|` +
     `${KEY_GRANT_START}${ENCODED_BYTE}{1,${KEY_PATTERN_BYTES_MAX}}\\*?)$`,
 )
 export const GRANT_HINT =
   'A grant is admin, operate, observe, or one of read, produce, manage and join with a name or a prefix, ' +
   'such as read:orders or produce:orders-*. For some record keys only, write read:orders/ada or produce:orders/eu.*, ' +
-  'with every byte of the key as %XX in capitals, except letters, digits and ._~-, which stay as they are.'
+  'with every byte of the key, as of a group’s name, as %XX in capitals, except letters, digits and ._~-, which stay as they are.'
 
 /** The grant that this text would be if its key were percent-encoded. Undefined if it has another mistake. */
 export function withEncodedKey(text: string): Grant | undefined {
@@ -48,6 +48,11 @@ export function withEncodedKey(text: string): Grant | undefined {
 
 export function isKeyGrant(grant: Grant): boolean {
   return grant.includes('/')
+}
+
+/** Whether it names a group that no topic could be named like. */
+export function isEncodedGroupGrant(grant: Grant): boolean {
+  return /^join:(?:.*[%~]|[\w.-]{250})/.test(grant)
 }
 
 export function partsOfGrant(grant: Grant): { right: Right; name?: string; keys?: KeyPattern } {

@@ -1,6 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
 import { GRANT, grantedKeys, isNamedRight, may, type Grant, type Right } from './grants.ts'
-import { includesKeys, type KeyPattern } from './key-patterns.ts'
+import { includesKeys, patternOfKey, type KeyPattern } from './key-patterns.ts'
 import { ANONYMOUS, type Principal } from './principal.ts'
 
 /**
@@ -45,7 +45,7 @@ export interface Target {
 
 export function permits(grants: readonly Grant[], requirement: Requirement, target: Target = {}): boolean {
   const alternatives: readonly (readonly Right[])[] = REQUIREMENTS[requirement]
-  if (alternatives.some((rights) => rights.every((right) => may(grants, right, nameFor(right, target)))))
+  if (alternatives.some((rights) => rights.every((right) => may(grants, right, spelled(right, target)))))
     return true
   if (!acceptsKeyGrants(requirement)) return false
   const own = grantedKeys(grants, REQUIREMENTS[requirement][0][0], target.topic ?? '')
@@ -80,7 +80,7 @@ export function missingGrants(
     if (GRANT.test(grant)) return [grant]
   }
   return rights
-    .filter((right) => !may(grants, right, nameFor(right, target)))
+    .filter((right) => !may(grants, right, spelled(right, target)))
     .map((right) => grantOf(right, target))
 }
 
@@ -143,8 +143,16 @@ export function nameFor(right: Right, { topic, group }: Target): string | undefi
   return right === 'join' ? group : topic
 }
 
+/** That name as a grant spells it. */
+function spelled(right: Right, target: Target): string | undefined {
+  const name = nameFor(right, target)
+  return right === 'join' && name !== undefined && /[^\w.-]/.test(name) ? patternOfKey(name) : name
+}
+
 function grantOf(right: Right, target: Target): Grant {
   if (!isNamedRight(right)) return right
+  const grant = `${right}:${spelled(right, target)}`
+  if (right === 'join' && target.group !== undefined && GRANT.test(grant)) return grant
   // The name comes from the request, and the grant goes into a header.
   return `${right}:${(nameFor(right, target) ?? '').slice(0, 249).replaceAll(/[^\w.-]/g, '?')}`
 }

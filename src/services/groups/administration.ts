@@ -1,4 +1,5 @@
 import { configError, groupConfigDiffers, hasCode, requireLevel } from '../../base/errors.ts'
+import { TOPIC_NAME } from '../../base/topic.ts'
 import type { AlteredGroup, ConsumerGroups, GroupChange, GroupRef, RecordQuery } from './port/groups.ts'
 import {
   defaultGroupConfig,
@@ -152,6 +153,8 @@ export class Administration {
     await this.#checkCycle(ref.topic, config.deadLetterTopic)
     await this.#createShards()
     requireSettingsAt(this.#host.metadata.level, config)
+    if (!TOPIC_NAME.test(ref.name))
+      requireLevel(this.#host.metadata.level, GROUP_RULES_LEVEL, 'A group whose name is not that of a topic')
     if (selection !== undefined)
       requireLevel(this.#host.metadata.level, SELECTION_LEVEL, 'A group with a selection')
     const { topicId, name, partitions } = groupKey(ref)

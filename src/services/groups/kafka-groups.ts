@@ -1,4 +1,4 @@
-import { requireLevel, SynodError } from '../../base/errors.ts'
+import { hasCode, isTransient, requireLevel, SynodError } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Call } from '../../replication/routing/call.ts'
@@ -24,6 +24,8 @@ import type { ShardRouter } from './shard-router.ts'
 
 /** A waiting request asks again after this share of the time that it has waited, within these bounds. */
 const POLL = { share: 1 / 8, minMs: 10, maxMs: 500 }
+/** It outlasts a failover of this length. A client that gets an error may join under a new id, and leave a ghost behind. */
+const FAILOVER_MS_MAX = 10_000
 
 function defineCalls(shards: ShardRouter) {
   return {
@@ -105,9 +107,9 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   sync(ref: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait) {
-    // The leader never waits, so nobody's assignments are sent twice.
-    return this.#poll(wait, (isFirst) =>
-      this.call(ref, this.#calls.assignment, [ref.name, isFirst ? sync : { ...sync, assignments: [] }]),
+    // The leader never waits, so whoever does need not send its assignments again.
+    return this.#poll(wait, (isWaiting) =>
+      this.call(ref, this.#calls.assignment, [ref.name, isWaiting ? { ...sync, assignments: [] } : sync]),
     )
   }
 
@@ -165,13 +167,19 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   /** A long call for each waiting member would use up the links between brokers, and would have to survive a failover. */
-  async #poll<Result>(wait: ClassicWait, ask: (isFirst: boolean) => Promise<Pending<Result>>) {
+  async #poll<Result>(wait: ClassicWait, ask: (isWaiting: boolean) => Promise<Pending<Result>>) {
     const { clock } = this.#parts.host
     const startMs = clock.nowMs()
-    for (let isFirst = true; ; isFirst = false) {
-      const answer = await ask(isFirst)
+    let answeredAtMs: number | undefined
+    for (;;) {
+      const answer = await ask(answeredAtMs !== undefined).catch((error: unknown) => {
+        const isPassing = isTransient(error, 'read') || hasCode(error, 'outcome-unknown')
+        if (!isPassing || clock.nowMs() - (answeredAtMs ?? startMs) > FAILOVER_MS_MAX) throw error
+        return undefined
+      })
       wait.signal.throwIfAborted()
-      if (answer !== null) return answer
+      if (answer === null) answeredAtMs = clock.nowMs()
+      else if (answer !== undefined) return answer
       await sleep(clock, Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (clock.nowMs() - startMs))))
       wait.signal.throwIfAborted()
       wait.pay()

@@ -45,7 +45,9 @@ export function describeGroupMetrics(metrics: Metrics, coordinators: () => reado
   )
   perGroup('open_records', 'Records that count towards openMax.', ({ group }) => group.open)
   perGroup('parked_records', 'Records that have used up their attempts.', ({ group }) => group.parked)
-  perGroup('members', 'Members of an ordered group.', ({ group }) => group.members.size)
+  perGroup('members', 'Members of an ordered group.', ({ coordinator, group }) =>
+    coordinator.leadership.machine.memberCount(group),
+  )
   perGroup('lost_records_total', 'Records trimmed before they were acknowledged.', ({ group }) => group.lost)
   perGroup('moves_total', 'Assignments of a partition to a member.', ({ group }) => group.counters.moves)
   metrics.labelled(

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
-import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
+import { KAFKA_GROUP_LIMITS } from '../../../services/groups/port/kafka.ts'
+import { GROUP_NAME, GROUP_NAME_HINT } from '../../../services/groups/port/name.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
 import type { RecordId } from '../../../services/groups/port/status.ts'
 import { DELAY_MS_MAX, RELEASE_DELAY_MS } from '../../service/groups/deliveries.ts'
@@ -19,8 +20,17 @@ const OFFSET_MAX = 10 ** 15 - 1
 
 export const groupNameSchema = z
   .string()
-  .regex(TOPIC_NAME, TOPIC_NAME_HINT)
-  .openapi({ description: 'The name of a consumer group.', example: 'mailer' })
+  .regex(GROUP_NAME, GROUP_NAME_HINT)
+  .openapi({ description: 'The name of a consumer group, with at most 255 bytes.', example: 'mailer' })
+
+export const anyMemberSchema = z
+  .string()
+  .min(1)
+  .max(KAFKA_GROUP_LIMITS.textBytes)
+  .openapi({
+    description: 'The name of a member, or the member id of a Kafka consumer.',
+    example: 'mailer-1',
+  })
 
 export const memberNameSchema = z
   .string()

@@ -7,7 +7,7 @@ export const LIST_LIMIT = { min: 1, max: 1_000, default: 100 }
 
 export const pageQuery = z.object({
   limit: integerParameter('The maximum number of items.', LIST_LIMIT),
-  pageToken: z.string().max(700).optional().describe('The `nextPageToken` of the previous page.'),
+  pageToken: z.string().max(750).optional().describe('The `nextPageToken` of the previous page.'),
 })
 
 export const listQuery = z.object({

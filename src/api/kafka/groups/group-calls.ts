@@ -1,7 +1,7 @@
 // What the handlers of groups share.
 import { SynodError } from '../../../base/errors.ts'
 import { isKafkaRejection, type KafkaRejection } from '../../../services/groups/port/kafka.ts'
-import { GROUP_NAME_HINT, isGroupName } from '../../../services/groups/port/settings.ts'
+import { GROUP_NAME_HINT, isGroupName } from '../../../services/groups/port/name.ts'
 import { eachItem } from '../admin/each-item.ts'
 import type { KafkaCall } from '../handler.ts'
 import { KafkaError, type KafkaFailure } from '../wire/errors.ts'

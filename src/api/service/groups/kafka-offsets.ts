@@ -11,6 +11,7 @@ import { auditSuccess, isDenial, type AuditSubject } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
+import { groupSegment } from './lookup.ts'
 
 /** A consumer that assigns its partitions itself commits like an operator who seeks, so either may commit. */
 const NEEDS = { commit: 'create-group', read: 'see-group', delete: 'manage' } satisfies Record<
@@ -109,6 +110,6 @@ export async function deleteKafkaOffsets(
 
 /** The audit log names a change like the same one over HTTP. */
 export function groupChange(operationId: string, topic: string, group: string, fields = {}): AuditSubject {
-  const path = `/v1/topics/${topic}/groups/${encodeURIComponent(group)}`
+  const path = `/v1/topics/${topic}/groups/${groupSegment(group)}`
   return { operationId, path, changes: new Map(Object.entries(fields)) }
 }

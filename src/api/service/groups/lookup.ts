@@ -1,5 +1,6 @@
 import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { patternOfKey } from '../../../services/access/key-patterns.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import {
   GROUP_LIMITS,
@@ -48,6 +49,11 @@ export interface GroupTarget {
   readonly member: string | undefined
   readonly isResumed: boolean
   readonly terms: LeaseTerms
+}
+
+/** A group's name in a URL that people may paste into a shell. */
+export function groupSegment(name: string): string {
+  return patternOfKey(name)
 }
 
 export function consumeNeed({ topic, group }: GroupAddress): Need {
@@ -103,7 +109,7 @@ export async function createOnFirstUse(
   config: Partial<GroupConfig> = {},
 ): Promise<GroupInfo> {
   const { topic, name } = ref
-  const path = `/v1/topics/${topic.name}/groups/${name}`
+  const path = `/v1/topics/${topic.name}/groups/${groupSegment(name)}`
   if (!caller.options.autoCreateGroups) {
     const spec = JSON.stringify({ mode, selection }).replaceAll("'", String.raw`'\''`)
     const body = spec === '{}' ? '' : ` -d '${spec}'`

@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander'
+import { shellWord } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
 import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
@@ -168,7 +169,7 @@ async function seek(run: GroupRun<{ to: string; partition?: number[]; dryRun?: b
 }
 
 async function removeMember(run: GroupRun, member: string): Promise<void> {
-  const path = { ...groupPath(run), member: checkedSegment(member) }
+  const path = { ...groupPath(run), member: checkedSegment(member, 'group') }
   await run.cluster.api.DELETE(`${GROUP_ROUTE}/members/{member}`, { params: { path } })
   print(run, { removed: member }, `Removed ${member} from ${title(run)}.`)
 }
@@ -179,7 +180,7 @@ async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
       EXIT.usage,
       `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its positions.`,
       {
-        hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
+        hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${shellWord(run.name)} --yes`,
       },
     )
   await run.cluster.api.DELETE(GROUP_ROUTE, { params: { path: groupPath(run) } })

@@ -1,4 +1,5 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
+import { shellWord } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
@@ -37,7 +38,7 @@ export async function redrive(run: Redrive): Promise<void> {
   const from = run.from ?? (await getGroup(cluster, run)).config.deadLetterTopic
   if (from === null)
     throw new CommandError(EXIT.refused, `The ${title(run)} has no deadLetterTopic.`, {
-      hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${name} --all`,
+      hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${shellWord(name)} --all`,
     })
   const progress = { topic: from, name: progressName(run) }
   await copyAll(run, progress).catch((error: unknown) => {

@@ -104,9 +104,12 @@ export class MemberRequests {
     await leadership.confirm()
     const { group } = await leadership.reach(key)
     const instance = group.members.get(member)?.instance
+    const { name } = group
+    if (leadership.machine.kafka.groups.get(name)?.members.get(member)?.topicIds.includes(group.topicId))
+      return void (await leadership.submit({ kind: 'classicLeave', name, members: [{ member }] }))
     if (instance === undefined)
       throw new SynodError('not-found', `Group '${group.name}' has no member '${member}'.`, {
-        hint: `GET /v1/topics/${key.topic}/groups/${group.name} lists the members.`,
+        hint: `GET /v1/topics/${key.topic}/groups/${encodeURIComponent(name)} lists the members.`,
       })
     const silentMs = Math.max(this.leases.heardMs(group.id, member), group.config.leaseMs - REMOVAL_GRACE_MS)
     await leadership.submit({

@@ -3,6 +3,7 @@
 import { ASSIGNORS, CONSUMER_PROTOCOLS } from '../port/kafka-consumers.ts'
 import { kafkaSettingProblem } from '../port/kafka-settings.ts'
 import { KAFKA_GROUP_LIMITS } from '../port/kafka.ts'
+import { GROUP_NAME_BYTES_MAX } from '../port/name.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
 import { RECORD_ACTIONS } from '../port/status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
@@ -73,7 +74,7 @@ const runs =
   (value) =>
     list(run)(value) && (value as RecordRun[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
 
-const groupName = text(KAFKA_GROUP_LIMITS.nameBytes)
+const groupName = text(GROUP_NAME_BYTES_MAX)
 const kafkaText = text(KAFKA_GROUP_LIMITS.textBytes)
 const int32 = integer(-(2 ** 31), 2 ** 31 - 1)
 const namedBytes = list(

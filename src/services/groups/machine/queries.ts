@@ -71,6 +71,7 @@ export function partitionView(
   const unseenFrom = ahead?.to ?? Math.max(next, start)
   let oldestOffset = ahead?.offsets[0] ?? unseenFrom
   let lag = (ahead?.offsets.length ?? 0) + Math.max(0, (log?.end ?? 0) - unseenFrom)
+  if (isUndecided(partition)) lag = 0
   for (const [offset, { state }] of records?.byOffset ?? []) {
     if (state === 'parked' || offset < start) continue
     lag++
@@ -100,6 +101,11 @@ export function partitionView(
     waiting,
     parked,
   }
+}
+
+/** Whether it is unknown which records of the partition are for the group. A Kafka consumer may begin at either end. */
+export function isUndecided({ isUnset, attempts, leaseEnd, next }: GroupPartition): boolean {
+  return isUnset === true && attempts === 0 && leaseEnd <= next
 }
 
 /** Sorted by partition, then by offset. */

@@ -133,6 +133,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.kafka.consumers.answer(beat)
   }
 
+  /** Includes the members of Kafka's classic protocol. */
+  memberCount(group: ConsumerGroup): number {
+    return group.members.size + (this.kafka.groups.get(group.name)?.subscribers.get(group.topicId) ?? 0)
+  }
+
   delivery(group: ConsumerGroup, id: number): Delivery | undefined {
     return this.#parts.state.deliveryOf(group, id)
   }

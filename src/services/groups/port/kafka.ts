@@ -10,7 +10,6 @@ export const KAFKA_GROUPS_LEVEL: FeatureLevel = 3
 
 /** Replicas enforce these bounds, so changing one needs a new feature level. Bytes are counted as stored, so in base64. */
 export const KAFKA_GROUP_LIMITS = {
-  nameBytes: 255,
   /** Of the ids and names that a client chooses. */
   textBytes: 512,
   protocolsPerMember: 32,

@@ -205,11 +205,3 @@ export const GROUP_LIMITS = {
   reasonBytes: 200,
   memberBytes: 64,
 } as const
-
-/** Kafka's clients choose any text. A URL could not name `.` and `..`, and control characters could fool a terminal. */
-export const GROUP_NAME = /^(?!\.\.?$)[^\u0000-\u001f\u007f-\u009f]{1,255}$/
-export const GROUP_NAME_HINT = "A group's name has 1 to 255 bytes, and no control characters."
-
-export function isGroupName(name: string): boolean {
-  return GROUP_NAME.test(name) && new TextEncoder().encode(name).length <= 255
-}

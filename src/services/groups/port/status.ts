@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/codec/shell-word.ts'
 import type { Selection } from '../../log/port/selection-type.ts'
 import type { GroupConfig, GroupMode } from './settings.ts'
 
@@ -221,21 +222,21 @@ export interface ParkedRecord extends RecordId {
 type GroupName = Pick<GroupSummary, 'topic' | 'name'>
 
 const NAME_CHARS_MAX = 249
-const PLAIN = /^redrive\.(.+)\.([^.]+)$/
+const PLAIN = /^redrive\.(\w[\w.-]*)\.(\w[\w-]*)$/
 const HASHED = /^redrive\..+-[\da-f]{8}$/
 
 export function progressName({ topic, name }: GroupName): string {
   const plain = `redrive.${topic}.${name}`
   // With a dot in its name, two different groups could otherwise share one.
-  if (plain.length <= NAME_CHARS_MAX && !name.includes('.')) return plain
+  if (plain.length <= NAME_CHARS_MAX && /^[\w-]+$/.test(name)) return plain
   // FNV-1a, which also runs in a browser.
   let hash = 0x811c9dc5
   for (const character of `${topic}/${name}`) hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193)
-  return `${plain.slice(0, NAME_CHARS_MAX - 9)}-${(hash >>> 0).toString(16).padStart(8, '0')}`
+  return `${plain.replace(/[^\w.-]/g, '_').slice(0, NAME_CHARS_MAX - 9)}-${(hash >>> 0).toString(16).padStart(8, '0')}`
 }
 
 export function redriveCommand({ topic, name }: GroupName): string {
-  return `synod group redrive ${topic} ${name}`
+  return `synod group redrive ${topic} ${shellWord(name)}`
 }
 
 /** The command that moves a progress group on. Undefined for any other group. */

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
 import { encodeStateCopy } from '../../../../src/services/groups/machine/state-copy.ts'
+import { formerShardIndex, shardIndex } from '../../../../src/services/groups/placement.ts'
 import { createCommand, entryOf, rowTexts, TestGroup, TestShard } from '../machine/test-shard.ts'
-import { all, groupScene, valuesOf } from './scene.ts'
+import { all, groupScene, PLAIN_SPEC, valuesOf } from './scene.ts'
 
 /** A group in a cluster at level 2. `upgrade` restarts a broker as one that supports level 3. */
 async function sceneAtLevel2(t: TestContext, group = {}) {
@@ -47,10 +48,28 @@ test('each upgrade of a broker, and the new level, give all replicas of a shard 
   assert.equal(valuesOf(await scene.fetch()), 'b')
 })
 
+test('groups of level 2 stay in their shards, and Kafka’s consumers can use them once they are created again', async (t) => {
+  const { cluster, groups, topic, upgrade } = await sceneAtLevel2(t)
+  const isStray = (name: string) => shardIndex(name, 2) !== formerShardIndex(topic.id, name, 2)
+  const ref = { topic, name: ['a', 'bb', 'ccc', 'dddd', 'eeeee', 'ffffff'].find(isStray)! }
+  const { group } = await cluster.finish(groups().create(ref, PLAIN_SPEC))
+  for (const id of cluster.ids) await upgrade(id)
+  await cluster.finish(cluster.services(1).operations.finishUpgrade())
+  await cluster.pass(1_000)
+  for (const id of cluster.ids) assert.deepEqual(await cluster.finish(groups(id).find(ref)), group)
+  const offsets = () => cluster.ports(1).kafkaGroups.offsets(ref, [topic])
+  await cluster.refused(offsets(), 'group-config-differs')
+
+  await cluster.finish(groups(2).delete(ref, undefined))
+  await cluster.finish(groups(3).create(ref, PLAIN_SPEC))
+  assert.match(JSON.stringify(await cluster.finish(offsets())), /"partition":0,"offset":0/)
+})
+
 test('at level 2, groups reject what an older broker would ignore or could not read', async (t) => {
   const { cluster, groups, ref } = await sceneAtLevel2(t)
   const refused = (call: Promise<unknown>) => cluster.refused(call, 'upgrade-unfinished')
   await refused(groups().act(ref, 'dismiss', [{ partition: 0, offset: 0 }]))
+  await refused(groups().create({ ...ref, name: 'a b' }, PLAIN_SPEC))
   for (const config of [{ timeoutMs: 1_000 }, { retryMs: 300_001 }, { retryMaxMs: 1 }]) {
     await refused(groups().alter(ref, { config }, undefined))
     await refused(groups().create({ ...ref, name: 'new' }, { mode: 'queue', config, starts: [] }))

@@ -27,7 +27,7 @@ import {
   groupModeSchema,
   groupNameSchema,
   groupParams,
-  memberNameSchema,
+  anyMemberSchema,
   POSITION_CODES,
   positionShape,
 } from '../../api/group-schemas.ts'
@@ -214,7 +214,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       access: 'manage',
       summary: 'Remove a member from an ordered group',
       description: 'Its partitions go to the other members. A member that is still running can join again.',
-      request: { params: groupParams.extend({ member: memberNameSchema }) },
+      request: { params: groupParams.extend({ member: anyMemberSchema }) },
       responses: { 204: { description: 'Removed.' } },
       problems: [...GROUP_CODES, 'not-found'],
     },

@@ -16,7 +16,7 @@ import {
   GROUP_CODES,
   GROUP_PATH,
   groupParams,
-  memberNameSchema,
+  anyMemberSchema,
   positionShape,
   recordIdSchema,
 } from '../../api/group-schemas.ts'
@@ -29,10 +29,8 @@ import type { RequestContext } from '../../server/context.ts'
 import { definitionJson, definitionShape, etagHeaders, groupEtag, headShape } from './admin.ts'
 
 const PAGE_KEYS = {
-  /** topic/group */
-  name: /^[\w.-]+\/[\w.-]+$/,
-  /** topic/group/state */
-  state: /^[\w.-]+\/[\w.-]+\/[a-z-]+$/,
+  name: /^(?<topic>[\w.-]+)\/(?<name>.+)$/s,
+  state: /^(?<topic>[\w.-]+)\/(?<name>.+)\/(?<state>[a-z-]+)$/s,
 }
 
 const groupListQuery = listQuery.extend({
@@ -121,9 +119,11 @@ const groupListSchema = listSchema(groupSummarySchema)
 
 const memberSchema = z
   .object({
-    member: memberNameSchema,
+    member: anyMemberSchema,
     partitions: z.array(partitionNumber).describe('Empty for a standby member.'),
-    leased: count('Records that the member had received but not acknowledged, `heardMs` ago.'),
+    leased: count(
+      'Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.',
+    ),
     heardMs: count('The time since the member’s lease was last renewed.'),
   })
   .openapi('GroupMember')
@@ -267,8 +267,13 @@ async function list(
   query: z.infer<typeof groupListQuery>,
 ) {
   const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
-  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort]).split('/')
-  const after = key && { topic: key[0]!, name: key[1]!, state: key[2] as GroupState | undefined }
+  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort])
+  const place = key === undefined ? undefined : PAGE_KEYS[sort].exec(key)!.groups!
+  const after = place && {
+    topic: place.topic!,
+    name: place.name!,
+    state: place.state as GroupState | undefined,
+  }
   const {
     groups: found,
     isIncomplete,

@@ -114,7 +114,7 @@ export class LagSamples {
     return {
       atMs,
       lag,
-      members: group.members.size,
+      members: machine.memberCount(group),
       appended,
       skipped: group.counters.skipped,
       ...attemptsOf(group),

@@ -1,13 +1,14 @@
 // Combines the state of a group with the logs that it consumes.
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
 import type { Topic } from '../../../../base/topic.ts'
-import { heldByKey, memberPartitions, partitionView } from '../../machine/queries.ts'
+import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
 import { visitRecords } from '../../machine/record-views.ts'
 import type { ConsumerGroup, GroupPartition } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
 import type { Coordinator } from '../coordinator.ts'
 import { deadLetterObstacle } from '../dead-letters.ts'
 import { ignoreExpected } from '../errors.ts'
+import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'
 import { momentOf } from './record-list.ts'
@@ -45,6 +46,11 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
     heardMs: coordinator.members.leases.heardMs(id, member.member),
   }))
   const { summary, partitions } = await measure(coordinator, group, topic)
+  for (const member of classicMemberStatuses(coordinator, group, topic.name)) {
+    members.push(member)
+    for (const index of member.partitions)
+      if (partitions[index] !== undefined) partitions[index] = { ...partitions[index], owner: member.member }
+  }
   const { self } = leadership.host
   return { ...summary, id, selection, config, revision, open, lost, members, partitions, coordinator: self }
 }
@@ -94,7 +100,7 @@ export async function measure(
     topic: topic.name,
     mode,
     paused,
-    members: group.members.size,
+    members: leadership.machine.memberCount(group),
     lag: totalLag(views),
     lagMs,
     leased: work.leased,
@@ -109,9 +115,16 @@ export async function measure(
     usedAtMs,
   }
   const { deadLetterTopic } = group.config
+  const kafka = kafkaUseOf(leadership, group)
+  const sinceDue = (ageMs: number) => Math.max(0, ageMs - (kafka?.commitDelayMs ?? 0))
   const verdict = verdictOf({
     ...measured,
     ...work,
+    kafka,
+    lagMs: sinceDue(lagMs),
+    undecidedPartitions: group.partitions.filter(
+      (each) => isUndecided(each) && (views[each.index]?.highWatermark ?? 0) > each.next,
+    ).length,
     config: group.config,
     hasSelection: group.selection !== undefined,
     lost: group.lost,
@@ -120,7 +133,8 @@ export async function measure(
         ? undefined
         : deadLetterObstacle(leadership.host.topics.known(deadLetterTopic)),
     partitionCount: views.length,
-    backlogMs: (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, unreadMs ?? 0),
+    backlogMs:
+      (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, sinceDue(unreadMs ?? 0)),
     idleFetches,
     lately: lagSamples.lately(group),
   })

@@ -22,6 +22,10 @@ const RATE_NOISE = 0.05
 export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly config: GroupConfig
   readonly hasSelection?: boolean
+  /** Set if Kafka's consumers use the group. The ages of records then count from when their commit is due. */
+  readonly kafka?: { readonly hasUnseenWorkers: boolean; readonly isHeld: boolean } | undefined
+  /** Partitions with records, in which Kafka's consumers have never committed. */
+  readonly undecidedPartitions?: number
   readonly partitionCount: number
   readonly lost: number
   readonly deadLetterObstacle: 'gone' | 'compacted' | undefined
@@ -62,7 +66,8 @@ const RULES: readonly Rule[] = [
   [
     'paused',
     ({ paused }) => paused,
-    (facts) => `${behind(facts)} It delivers no records until it is resumed.`,
+    (facts) =>
+      `${behind(facts)} ${facts.kafka?.isHeld ? 'Kafka’s classic consumers ignore a pause, so stop them instead.' : 'It delivers no records until it is resumed.'}`,
   ],
   [
     'blocked',
@@ -98,7 +103,8 @@ const RULES: readonly Rule[] = [
       facts.lately.done + facts.lately.failed === 0 &&
       (facts.longestRunning?.runningMs ?? Infinity) >= STALLED_MS &&
       (facts.config.ratePerSecond ?? 1) >= 1,
-    (facts) => `${behind(facts)} Its workers have not finished a record lately. Check their logs.`,
+    (facts) =>
+      `${behind(facts)} Its workers have not ${facts.kafka ? 'committed an offset' : 'finished a record'} lately. Check their logs.`,
   ],
   [
     'falling-behind',
@@ -165,18 +171,20 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
   if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
     yield 'No worker is asking for records at the moment.'
+  if (facts.undecidedPartitions)
+    yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
   if (lost > 0)
     yield `Retention deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
 }
 
 /** An HTTP worker is invisible between two requests, so recent attempts also count. */
-function hasWorkers({ members, fetches, lately }: Facts): boolean {
-  return members + fetches + lately.done + lately.failed > 0
+function hasWorkers({ members, fetches, lately, kafka }: Facts): boolean {
+  return members + fetches + lately.done + lately.failed > 0 || kafka?.hasUnseenWorkers === true
 }
 
 /** Records are ready, and no worker is in sight. */
-function isUnattended({ lag, backlogMs, members, fetches }: Facts): boolean {
-  return lag > 0 && backlogMs !== undefined && members + fetches === 0
+function isUnattended({ lag, backlogMs, members, fetches, kafka }: Facts): boolean {
+  return lag > 0 && backlogMs !== undefined && members + fetches === 0 && !kafka?.hasUnseenWorkers
 }
 
 /** Records that run, or whose retry is not due, are lag too. But more workers would not shorten it. */
@@ -257,6 +265,8 @@ function upToDateText(facts: Facts): string {
   const { lag, rates, topic } = facts
   if (progressCommand(facts) !== undefined)
     return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
+  if (facts.kafka !== undefined && lag > 0)
+    return `${count(lag, 'recent record is', 'recent records are')} not committed yet. Kafka’s consumers commit only from time to time.`
   // The rate includes the records that a selection leaves out.
   if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`

@@ -16,6 +16,8 @@ import { hasKafkaMembers, memberBytes, storedBytes, type ClassicMember, type Kaf
 
 /** The first round of a group waits this long for a further member, because members often start together. */
 const GATHER_MS = 300
+/** A round rewrites the rows of all members, so one member must not be able to end rounds in quick succession. */
+const PHASE_MS_MIN = 2_000
 /** How often a round looks whether other workers have released their partitions. */
 const HANDOVER_POLL_MS = 250
 /** A round that static members keep open by their absence looks again after this time. */
@@ -155,7 +157,7 @@ export class ClassicGroups {
   #enter(group: KafkaGroup, phase: 'joining' | 'syncing'): void {
     const timeouts = Array.from(group.members.values(), ({ rebalanceMs }) => rebalanceMs)
     group.phase = phase
-    group.phaseEndsAt = this.#state.now + Math.max(GATHER_MS, ...timeouts)
+    group.phaseEndsAt = this.#state.now + Math.max(PHASE_MS_MIN, ...timeouts)
   }
 
   #becomeEmpty(group: KafkaGroup): void {

@@ -10,6 +10,7 @@ import { hasKafkaMembers } from './state.ts'
 
 /** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
 const SMALL_METADATA_BYTES = 64
+const CREATE_REQUEST_PREFIX = 'kafka '
 
 type Store = Omit<StoreCommand, 'kind'>
 
@@ -73,7 +74,7 @@ export class KafkaOffsets {
       this.#admin.grow(known, partitions)
       return offsetsObstacle(known) ?? known
     }
-    const request = `kafka ${state.serial}`
+    const request = `${CREATE_REQUEST_PREFIX}${state.serial}`
     const create = { kind: 'create', request, topicId, name, config: {}, partitions, starts: [] } as const
     const result = this.#admin.create(create)
     if (isRefusal(result)) return result
@@ -103,7 +104,7 @@ export class KafkaOffsets {
       const partition = group.partitions[index]
       if (partition !== undefined) this.#put(partition, { partition: index, offset: -1 }, false)
     }
-    const isAsCreated = group.revision === 1 && group.createRequest.startsWith('kafka ')
+    const isAsCreated = group.revision === 1 && isCreatedByKafka(group)
     if (isAsCreated && group.partitions.every(({ isUnset }) => isUnset)) this.#state.removeGroup(group)
   }
 
@@ -125,6 +126,10 @@ export class KafkaOffsets {
     const hasRoom = this.#state.kafka.hasRoom(0, addedBytes, count * SMALL_METADATA_BYTES)
     return hasRoom ? undefined : { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   }
+}
+
+export function isCreatedByKafka({ createRequest }: ConsumerGroup): boolean {
+  return createRequest.startsWith(CREATE_REQUEST_PREFIX)
 }
 
 /** Why the positions of a group cannot serve as the offsets of a Kafka consumer. */

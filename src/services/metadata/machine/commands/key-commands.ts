@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { requireLevel } from '../../../../base/errors.ts'
-import { GRANT, GRANTS_MAX, isKeyGrant, type Grant } from '../../../access/grants.ts'
+import { GRANT, GRANTS_MAX, isEncodedGroupGrant, isKeyGrant, type Grant } from '../../../access/grants.ts'
 import { KEY_ID, KEYS_MAX, type Key, type KeyChange } from '../../../access/keys.ts'
 import { ANONYMOUS, KEY_NAME, type Limits } from '../../../access/principal.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
@@ -25,6 +25,7 @@ export function storedLimits<Value extends z.ZodType>(value: Value) {
 /** Brokers below level 3 cannot read a key grant. Errors: 'upgrade-unfinished'. */
 export function checkGrantsAt(level: number, grants: readonly Grant[] = []): Record<string, never> {
   if (grants.some(isKeyGrant)) requireLevel(level, 3, 'A grant for record keys')
+  if (grants.some(isEncodedGroupGrant)) requireLevel(level, 3, 'A grant with a percent-encoded group')
   return {}
 }
 
