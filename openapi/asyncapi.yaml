@@ -2224,8 +2224,8 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         mode:
           $ref: "#/components/schemas/GroupMode"

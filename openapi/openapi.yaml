@@ -338,8 +338,8 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         mode:
           $ref: "#/components/schemas/GroupMode"
@@ -3198,8 +3198,8 @@ components:
           example: orders
         group:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         delivery:
           type: string
@@ -3923,8 +3923,8 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
           type: string
@@ -4130,8 +4130,8 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
           type: string
@@ -4351,9 +4351,10 @@ components:
       properties:
         member:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-          example: worker-1
+          minLength: 1
+          maxLength: 512
+          description: The name of a member, or the member id of a Kafka consumer.
+          example: mailer-1
         partitions:
           type: array
           items:
@@ -4367,7 +4368,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that the member had received but not acknowledged, `heardMs` ago.
+          description: Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
           format: int64
         heardMs:
           type: integer
@@ -4508,8 +4509,8 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a consumer group.
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name of a consumer group, with at most 255 bytes.
           example: mailer
         topic:
           type: string
@@ -5771,7 +5772,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the caller may do.
           example:
@@ -5913,7 +5914,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: "A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them."
           example:
@@ -5967,7 +5968,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6012,7 +6013,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6056,7 +6057,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6094,7 +6095,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6137,7 +6138,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6178,7 +6179,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: Replaces all grants.
           example:
@@ -6400,14 +6401,14 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: What a matching caller may do. `{sub}` stands for its subject.
         within:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: The claim lists grants, and each counts if these cover it.
         limits:
@@ -6618,11 +6619,11 @@ components:
     group-path:
       schema:
         type: string
-        pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-        description: The name of a consumer group.
+        pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+        description: The name of a consumer group, with at most 255 bytes.
         example: mailer
       required: true
-      description: The name of a consumer group.
+      description: The name of a consumer group, with at most 255 bytes.
       name: group
       in: path
     redirect-query:
@@ -6686,7 +6687,7 @@ components:
     pageToken-query:
       schema:
         type: string
-        maxLength: 700
+        maxLength: 750
         description: The `nextPageToken` of the previous page.
       required: false
       description: The `nextPageToken` of the previous page.
@@ -8509,8 +8510,8 @@ paths:
           in: query
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
+            pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+            description: The name of a consumer group, with at most 255 bytes.
             example: mailer
           required: false
           description: Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at `from`, by default at the earliest record.
@@ -9332,11 +9333,12 @@ paths:
         - $ref: "#/components/parameters/group-path"
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-            example: worker-1
+            minLength: 1
+            maxLength: 512
+            description: The name of a member, or the member id of a Kafka consumer.
+            example: mailer-1
           required: true
-          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+          description: The name of a member, or the member id of a Kafka consumer.
           name: member
           in: path
       responses:

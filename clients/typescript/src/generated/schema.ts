@@ -1526,7 +1526,7 @@ export interface components {
         /** @description Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`. */
         SessionGroup: {
             /**
-             * @description The name of a consumer group.
+             * @description The name of a consumer group, with at most 255 bytes.
              * @example mailer
              */
             name: string;
@@ -3331,7 +3331,7 @@ export interface components {
              */
             topic: string;
             /**
-             * @description The name of a consumer group.
+             * @description The name of a consumer group, with at most 255 bytes.
              * @example mailer
              */
             group: string;
@@ -3798,7 +3798,7 @@ export interface components {
         };
         GroupSummary: {
             /**
-             * @description The name of a consumer group.
+             * @description The name of a consumer group, with at most 255 bytes.
              * @example mailer
              */
             name: string;
@@ -3926,7 +3926,7 @@ export interface components {
         };
         GroupStatus: {
             /**
-             * @description The name of a consumer group.
+             * @description The name of a consumer group, with at most 255 bytes.
              * @example mailer
              */
             name: string;
@@ -4065,15 +4065,15 @@ export interface components {
         };
         GroupMember: {
             /**
-             * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-             * @example worker-1
+             * @description The name of a member, or the member id of a Kafka consumer.
+             * @example mailer-1
              */
             member: string;
             /** @description Empty for a standby member. */
             partitions: number[];
             /**
              * Format: int64
-             * @description Records that the member had received but not acknowledged, `heardMs` ago.
+             * @description Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
              */
             leased: number;
             /**
@@ -4172,7 +4172,7 @@ export interface components {
         };
         GroupInfo: {
             /**
-             * @description The name of a consumer group.
+             * @description The name of a consumer group, with at most 255 bytes.
              * @example mailer
              */
             name: string;
@@ -5469,7 +5469,7 @@ export interface components {
     parameters: {
         /** @description The name of a topic. */
         "topic-path": string;
-        /** @description The name of a consumer group. */
+        /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
         /** @description `true` returns 307 if one other broker leads all partitions of the request. */
         "redirect-query": "true" | "false";
@@ -6893,7 +6893,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -6980,7 +6980,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7013,7 +7013,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7112,7 +7112,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7139,7 +7139,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7192,7 +7192,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7219,7 +7219,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7257,7 +7257,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7283,9 +7283,9 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
-                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
+                /** @description The name of a member, or the member id of a Kafka consumer. */
                 member: string;
             };
             cookie?: never;
@@ -7312,7 +7312,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7358,7 +7358,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7384,7 +7384,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7425,7 +7425,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7451,7 +7451,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;
@@ -7491,7 +7491,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: components["parameters"]["topic-path"];
-                /** @description The name of a consumer group. */
+                /** @description The name of a consumer group, with at most 255 bytes. */
                 group: components["parameters"]["group-path"];
             };
             cookie?: never;

@@ -23,14 +23,10 @@ export const groupNameSchema = z
   .regex(GROUP_NAME, GROUP_NAME_HINT)
   .openapi({ description: 'The name of a consumer group, with at most 255 bytes.', example: 'mailer' })
 
-export const anyMemberSchema = z
-  .string()
-  .min(1)
-  .max(KAFKA_GROUP_LIMITS.textBytes)
-  .openapi({
-    description: 'The name of a member, or the member id of a Kafka consumer.',
-    example: 'mailer-1',
-  })
+export const anyMemberSchema = z.string().min(1).max(KAFKA_GROUP_LIMITS.textBytes).openapi({
+  description: 'The name of a member, or the member id of a Kafka consumer.',
+  example: 'mailer-1',
+})
 
 export const memberNameSchema = z
   .string()

@@ -140,7 +140,7 @@ test('HTTP workers', async (t) => {
       .send({ mode: 'queue' })
       .expect(problem('invalid-parameter', { hint: /query/ }))
     await api
-      .post(`${topic}/groups/a%2Fb/next`)
+      .post(`${topic}/groups/a%0Ab/next`)
       .expect(problem('invalid-parameter', { detail: /group name/ }))
     await api.post('/v1/topics/missing/groups/g/next').expect(problem('topic-not-found'))
     for (const path of ['stream', 'events', 'records', 'partitions/0/records'])

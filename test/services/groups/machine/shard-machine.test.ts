@@ -190,7 +190,26 @@ for (const mode of ['queue', 'ordered'] as const)
     const claim = { partition: 0, fence: subject.state.partitions[0]!.fence }
     const failure = { offset: 1, delayMs: 1, reason: 'r' }
     const seek = [{ partition: 1, nextOffset: 1 }]
+    const profile = {
+      clientId: '',
+      clientHost: '',
+      sessionMs: 9_000,
+      rebalanceMs: 1,
+      protocolType: 'consumer',
+    }
+    const joins = { protocols: [['range', '']], topicIds: ['t'], isNew: true, mayCreate: true } as const
+    const kafka = { name: 'k', ...member, generation: 1 }
+    subject.shard.send({ kind: 'classicJoin', ...kafka, ...profile, ...joins })
+    subject.shard.advance(1_000)
+    const offsets = [{ partition: 1, offset: 1, metadata: 'm', leaderEpoch: 0 }]
+    const topics = [{ topicId: 't', partitions: 2, offsets }]
     const commands: ShardCommand[] = [
+      { kind: 'classicJoin', ...kafka, member: 'b', ...profile, ...joins },
+      { kind: 'classicSync', ...kafka, assignments: [['a', '']] },
+      { kind: 'classicLeave', name: 'k', members: [member] },
+      { kind: 'store', name: 'new', member: '', generation: -1, topics, mayCreate: true },
+      { kind: 'unstore', name: 'g0', topics: [{ topicId: 't', partitions: [1] }] },
+      { kind: 'deleteKafkaGroup', name: 'k', groups: [1] },
       createCommand('h', {
         mode,
         config: { order: 'none', deadLetterTopic: 'd' },
