@@ -26,7 +26,7 @@ const PROGRAMS = {
     ],
     outside: [
       'test/system/outside/main',
-      'runs Schemathesis, Autobahn, Chromium, Prometheus and four proxies against brokers',
+      'runs Schemathesis, Autobahn, Chromium, Prometheus, four proxies and Kafka programs against brokers',
     ],
     packages: [
       'test/system/packages/main',
@@ -60,6 +60,7 @@ const PROGRAMS = {
     ],
     idle: ['bench/idle', 'what 1,000 idle topics cost'],
     'jwt-flood': ['bench/floods/jwt-flood', 'produce latency during a flood of forged JWTs'],
+    kafka: ['bench/kafka/main', 'against Apache Kafka: throughput, memory, start, and kill -9 of a leader'],
     keys: [
       'bench/keys/index',
       'the key index: heap, a latest value, the history of a key, and W3 with random keys',

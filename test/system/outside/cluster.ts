@@ -1,14 +1,17 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ChaosCluster } from '../chaos/chaos-cluster.ts'
+import { ChaosCluster, type ChaosClusterOptions } from '../chaos/chaos-cluster.ts'
 
 /** Three brokers that accept requests from local pages. If `use` fails, the logs are kept and their path is printed. */
-export async function withCluster<T>(use: (cluster: ChaosCluster) => Promise<T>): Promise<T> {
+export async function withCluster<T>(
+  use: (cluster: ChaosCluster, folder: string) => Promise<T>,
+  options: Partial<ChaosClusterOptions> = {},
+): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-outside-'))
-  const cluster = await ChaosCluster.start({ folder, brokers: 3, flags: PAGES_MAY_CALL })
+  const cluster = await ChaosCluster.start({ folder, brokers: 3, flags: PAGES_MAY_CALL, ...options })
   try {
-    const result = await use(cluster)
+    const result = await use(cluster, folder)
     await cluster.stop()
     rmSync(folder, { recursive: true, force: true })
     return result

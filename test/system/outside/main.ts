@@ -5,6 +5,7 @@ import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
 import { checkWithJwsVectors } from './jws/check.ts'
 import { checkWithGitleaks } from './gitleaks/check.ts'
+import { KAFKA_CHECKS } from './kafka/checks.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithPrometheus } from './prometheus/check.ts'
 import { checkWithProxies } from './proxies/check.ts'
@@ -21,10 +22,12 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   tls: checkTls,
   jws: checkWithJwsVectors,
   gitleaks: checkWithGitleaks,
+  ...KAFKA_CHECKS,
 }
 
 const USAGE = `npm run stress -- outside [${Object.keys(CHECKS).join('] [')}] [--all-required]
-Programs of others look at a cluster of three brokers; all of them, or those that are named. test/system/outside/README.md says more.
+Programs of others look at a cluster of three brokers; all of them, or those that are named.
+The first words of a name, such as kafka or kafka-client, select all checks that begin with them. test/system/outside/README.md says more.
 --all-required: a check whose tools are not here fails, instead of being named.`
 
 async function main(): Promise<number> {
@@ -32,19 +35,25 @@ async function main(): Promise<number> {
     allowPositionals: true,
     options: { 'all-required': { type: 'boolean', default: false } },
   })
-  if (named.some((name) => CHECKS[name] === undefined)) {
+  if (named.some((name) => checksCalled(name).length === 0)) {
     console.error(USAGE)
     return 2
   }
   const outcomes: string[] = []
   let hasFailed = false
-  for (const name of named.length > 0 ? named : Object.keys(CHECKS)) {
+  for (const name of named.length > 0 ? named.flatMap(checksCalled) : Object.keys(CHECKS)) {
     const { kind, sentence } = await outcomeOf(name)
     hasFailed ||= kind === 'failed' || (kind === 'missing' && values['all-required'])
-    outcomes.push(`${name.padEnd(14)}${kind === 'missing' ? 'not run' : kind}: ${sentence}`)
+    outcomes.push(
+      `${name.padEnd(26)}${kind === 'missing' || kind === 'skipped' ? 'not run' : kind}: ${sentence}`,
+    )
   }
   console.log(['', ...outcomes].join('\n'))
   return hasFailed ? 1 : 0
+}
+
+function checksCalled(words: string): string[] {
+  return Object.keys(CHECKS).filter((name) => `${name}-`.startsWith(`${words}-`))
 }
 
 async function outcomeOf(name: string): Promise<CheckOutcome> {

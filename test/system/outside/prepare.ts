@@ -12,8 +12,8 @@ export const OUTSIDE = fileURLToPath(new URL('../../../../test/system/outside', 
 const CACHE = join(OUTSIDE, '.cache')
 
 export interface CheckOutcome {
-  /** Missing: the machine lacks what the check needs. */
-  readonly kind: 'passed' | 'failed' | 'missing'
+  /** Missing: the machine lacks what the check needs. Skipped: the same, for a program that only a person can install. */
+  readonly kind: 'passed' | 'failed' | 'missing' | 'skipped'
   readonly sentence: string
 }
 
@@ -39,6 +39,13 @@ export function goProgram(name: string, versionedPackage: string): string {
   const program = join(CACHE, name, name)
   runScript('go.sh', versionedPackage, program)
   return program
+}
+
+/** The folder that the script `install.sh` of a source folder fills. */
+export function installedFolder(sources: string): string {
+  const folder = join(CACHE, sources.replaceAll('/', '-'))
+  runScript(join(sources, 'install.sh'), folder)
+  return folder
 }
 
 /** Does nothing if Chromium is there. */

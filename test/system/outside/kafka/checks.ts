@@ -1,0 +1,29 @@
+import type { CheckOutcome } from '../prepare.ts'
+import { checkClient, CLIENTS } from './clients.ts'
+import { checkKafkaCodec } from './codec.ts'
+import { checkWithKafkaCommands } from './commands.ts'
+import { checkWithConnect } from './connect.ts'
+import { checkWithKarapace } from './karapace.ts'
+import { checkWithMirrorMaker } from './mirror.ts'
+import { checkWithStreams } from './streams.ts'
+import { checkWithFranzGo, checkWithLibrdkafka } from './suites.ts'
+import { checkWithCopier, checkWithVerifiableConsumers } from './verifiable.ts'
+
+export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
+  'kafka-codec': checkKafkaCodec,
+  ...Object.fromEntries(
+    Object.entries(CLIENTS).map(([name, client]) => [`kafka-client-${name}`, () => checkClient(client)]),
+  ),
+  'kafka-tools-commands': checkWithKafkaCommands,
+  'kafka-tools-classic': () => checkWithVerifiableConsumers('classic'),
+  'kafka-tools-consumer': () => checkWithVerifiableConsumers('consumer'),
+  'kafka-tools-share': () => checkWithVerifiableConsumers('share'),
+  'kafka-tools-copier': checkWithCopier,
+  'kafka-streams': checkWithStreams,
+  'kafka-connect': checkWithConnect,
+  'kafka-mirror': checkWithMirrorMaker,
+  'kafka-karapace': checkWithKarapace,
+  'kafka-franz-go': checkWithFranzGo,
+  'kafka-librdkafka-classic': () => checkWithLibrdkafka('classic'),
+  'kafka-librdkafka-consumer': () => checkWithLibrdkafka('consumer'),
+}

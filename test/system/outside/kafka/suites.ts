@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { within } from '../../../support/eventually.ts'
+import { call, json } from '../../api.ts'
+import { installedFolder, type CheckOutcome } from '../prepare.ts'
+import { excusedTests } from './manual.ts'
+import type { Command } from './program.ts'
+import { Scene, WAIT_MS } from './scene.ts'
+
+const SUITE_MS = 30 * 60_000
+
+type Results = ReadonlyMap<string, 'passed' | 'failed' | 'skipped'>
+
+/** The tests of franz-go's package `kgo`. Those of SASL run afterwards, because the first key closes the cluster. */
+export function checkWithFranzGo(): Promise<CheckOutcome> {
+  const program = join(installedFolder('kafka/go'), 'kgo.test')
+  return Scene.run(
+    async (scene) => {
+      const run = async (selection: string, environment: Command['environment']): Promise<Results> => {
+        const words = [program, '-test.v', `-test.timeout=${SUITE_MS}ms`, '-test.parallel=4', selection]
+        const suite = scene.start({
+          name: 'franz-go',
+          words,
+          environment: { KGO_LOG_LEVEL: 'none', ...environment },
+        })
+        await suite.ended
+        if (!suite.lines.some((line) => /^(?:PASS|FAIL)$/.test(line))) throw suite.failure('did not finish')
+        return resultsOf(suite.lines, /^--- (?<result>\w+): (?<test>\w+)/)
+      }
+      const plain = await run('-test.skip=SCRAMAuth|OAuthAuth', {
+        KGO_SEEDS: scene.bootstrap,
+        KGO_TEST_RECORDS: '2000',
+      })
+      const { body } = await call(
+        scene.url,
+        '/v1/keys',
+        json('POST', { name: 'franz-go', grants: ['admin'] }),
+      )
+      for (const url of scene.cluster.urls)
+        await within(WAIT_MS, async () => assert.equal((await call(url, '/v1/topics')).status, 401))
+      const sasl = await run('-test.run=SCRAMAuth|OAuthAuth', {
+        KGO_TEST_SCRAM: `${String(body['id'])}:${String(body['key'])}`,
+        KGO_TEST_SCRAM_SEEDS: scene.bootstrap,
+        KGO_TEST_OAUTH_SEEDS: scene.bootstrap,
+      })
+      return judge('franz-go', new Map([...plain, ...sasl]))
+    },
+    { '--auto-create-topics': 'true' },
+  )
+}
+
+/** The tests of librdkafka that use a broker. Those that the manual lists are left out, because a failure can end the whole run. */
+export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Promise<CheckOutcome> {
+  const program = process.env['LIBRDKAFKA_TEST_RUNNER']
+  if (program === undefined)
+    return {
+      kind: 'skipped',
+      sentence: "Set LIBRDKAFKA_TEST_RUNNER to the path of librdkafka's test-runner.",
+    }
+  return Scene.run(
+    async (scene) => {
+      writeFileSync(
+        join(scene.folder, 'test.conf'),
+        `bootstrap.servers=${scene.bootstrap}\ntest.timeout.multiplier=3\n`,
+      )
+      const suite = scene.start({
+        name: 'librdkafka',
+        words: [program, '-L', '-Q', '-p8', '-V', '4.4.0'],
+        environment: {
+          TESTS_SKIP: excusedTests('librdkafka').join(','),
+          TEST_CONSUMER_GROUP_PROTOCOL: protocol,
+        },
+      })
+      await suite.ended
+      const results = resultsOf(suite.lines, /\| (?<test>\d{4})\w* +\| +(?<result>\w+) /)
+      if (results.size === 0) throw suite.failure('did not finish')
+      return judge('librdkafka', results)
+    },
+    { '--auto-create-topics': 'true', '--kafka-partitions': '4' },
+  )
+}
+
+function resultsOf(lines: readonly string[], pattern: RegExp): Results {
+  return new Map(
+    lines.flatMap((line) => {
+      const { test, result = '' } = pattern.exec(line)?.groups ?? {}
+      const kind = result.startsWith('PASS') ? 'passed' : /^(?:SKIP|DNS)/.test(result) ? 'skipped' : 'failed'
+      return test === undefined ? [] : [[test, kind] as const]
+    }),
+  )
+}
+
+function judge(suite: string, results: Results): string {
+  const those = (kind: string): string[] => [...results.keys()].filter((test) => results.get(test) === kind)
+  const [passed, failed, skipped, listed] = [
+    those('passed'),
+    those('failed'),
+    those('skipped'),
+    excusedTests(suite),
+  ]
+  const sentence = `${passed.length} tests passed, ${failed.length} failed and ${skipped.length} were skipped`
+  const unexplained = failed.filter((test) => !listed.includes(test))
+  assert.ok(
+    unexplained.length === 0,
+    `${sentence}. docs/kafka-tests.md gives no reason for ${unexplained.join(', ')}.`,
+  )
+  const outdated = passed.filter((test) => listed.includes(test))
+  assert.ok(
+    outdated.length === 0,
+    `${sentence}. Remove ${outdated.join(', ')} from docs/kafka-tests.md, because they pass.`,
+  )
+  assert.ok(passed.length > 0, sentence)
+  return sentence
+}
