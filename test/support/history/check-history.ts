@@ -24,8 +24,8 @@ export interface Verdict {
 }
 
 /** Checks a whole history at once. */
-export function checkHistory(operations: Iterable<Operation>): Verdict {
-  const checker = new HistoryChecker()
+export function checkHistory(operations: Iterable<Operation>, options?: { readonly hasGaps: boolean }): Verdict {
+  const checker = new HistoryChecker(options)
   for (const operation of operations) checker.add(operation)
   return checker.finish()
 }
@@ -37,12 +37,19 @@ export function checkHistory(operations: Iterable<Operation>): Verdict {
 export class HistoryChecker {
   readonly #findings = new Findings()
   readonly #log = new ObservedLog(this.#findings)
-  readonly #readers = new ReaderOrder(this.#findings)
+  readonly #readers: ReaderOrder
+  readonly #hasGaps: boolean
   readonly #produces: ProduceOperation[] = []
   readonly #sent = new Set<string>()
   /** The log start of each trimmed partition. */
   readonly #begins = new Map<number, number>()
   #seen = 0
+
+  /** `hasGaps`: transactions have left offsets without a record. */
+  constructor({ hasGaps } = { hasGaps: false }) {
+    this.#hasGaps = hasGaps
+    this.#readers = new ReaderOrder(this.#findings, hasGaps)
+  }
 
   add(operation: Operation): void {
     switch (operation.type) {
@@ -68,12 +75,14 @@ export class HistoryChecker {
       produced[operation.outcome] += operation.records.length
       for (const record of operation.records) this.#checkRecord(operation, record)
       if (operation.records.length > 1) this.#checkBatch(operation)
+      if (operation.isTransaction === true) this.#checkTransaction(operation)
       if (operation.outcome === 'unknown')
         unknownStored += operation.records.filter(({ value }) => this.#log.placeOf(value)).length
     }
     for (const value of this.#log.values())
       if (!this.#sent.has(value)) this.#findings.add('never-written', `${value} was never sent.`)
-    this.#log.checkDense((partition) => this.#beginOf(partition))
+    if (this.#hasGaps) this.#readers.checkSkips(this.#log)
+    else this.#log.checkDense((partition) => this.#beginOf(partition))
     this.#checkAcknowledgedOffsets()
     this.#checkEnds()
     this.#checkProducerOrder()
@@ -164,6 +173,13 @@ export class HistoryChecker {
           'torn-batch',
           `Of a batch of ${producer}, ${there[0]} is in partition ${partition} and ${missing[0]} is not.`,
         )
+  }
+
+  #checkTransaction({ producer, records }: ProduceOperation): void {
+    const there = records.find(({ value }) => this.#log.placeOf(value) !== undefined)
+    const missing = records.find(({ value }) => this.#log.placeOf(value) === undefined)
+    if (there !== undefined && missing !== undefined)
+      this.#findings.add('torn-batch', `Of a transaction of ${producer}, ${there.value} was read and ${missing.value} was not.`)
   }
 
   /** Two receipts never name the same offset, even if no reader saw it. */

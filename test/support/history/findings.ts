@@ -13,7 +13,7 @@ export const ANOMALIES = {
   'int-poll-skip': 'a record is skipped within a frame or page',
   'int-nonmonotonic-poll': 'offsets go backwards within a frame or page',
   'int-send-skip': 'the records of a batch are not contiguous and in order in their partition',
-  'torn-batch': 'only some records of a batch for one partition are stored',
+  'torn-batch': 'only some records of a batch for one partition, or of a transaction, are stored',
   'order-inversion': 'a later record of a producer is before an earlier one of the same partition',
   'real-time-inversion':
     'a record is before another one of its partition that was acknowledged before it was sent',

@@ -29,6 +29,8 @@ export interface ProduceOperation {
   readonly outcome: Outcome
   /** Several records form a batch, which is atomic within each partition. */
   readonly records: readonly ProducedRecord[]
+  /** The records are atomic across partitions too. An aborted transaction has failed. */
+  readonly isTransaction?: boolean
 }
 
 /** A reader is about to read from these offsets on; partitions that are not named begin at 0. */

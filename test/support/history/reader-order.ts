@@ -1,5 +1,5 @@
 import type { Findings } from './findings.ts'
-import { showPlace } from './observed-log.ts'
+import { showPlace, type ObservedLog } from './observed-log.ts'
 import type { EndOperation, PollOperation, SeekOperation } from './operation.ts'
 
 interface ReaderState {
@@ -14,9 +14,12 @@ export class ReaderOrder {
   readonly #findings: Findings
   readonly #readers = new Map<string, ReaderState>()
   readonly #ended = new Map<string, ReadonlyMap<number, number>>()
+  readonly #skips: { reader: string; partition: number; from: number; to: number }[] | undefined
 
-  constructor(findings: Findings) {
+  /** With `hasGaps`, a reader may skip offsets. Call `checkSkips` at the end. */
+  constructor(findings: Findings, hasGaps = false) {
     this.#findings = findings
+    this.#skips = hasGaps ? [] : undefined
   }
 
   seek({ reader, next }: SeekOperation): void {
@@ -29,7 +32,8 @@ export class ReaderOrder {
     const seenHere = new Set<number>()
     for (const [partition, offset] of records) {
       const due = state.due.get(partition) ?? state.restDue
-      if (due !== undefined && offset !== due) {
+      if (due !== undefined && offset > due && this.#skips !== undefined) this.#skips.push({ reader, partition, from: due, to: offset })
+      else if (due !== undefined && offset !== due) {
         const isInside = seenHere.has(partition)
         const [backwards, skip] = isInside
           ? (['int-nonmonotonic-poll', 'int-poll-skip'] as const)
@@ -47,6 +51,14 @@ export class ReaderOrder {
   end({ reader, partitions }: EndOperation): void {
     const { due } = this.#reader(reader)
     this.#ended.set(reader, new Map(partitions.map((partition) => [partition, due.get(partition) ?? 0])))
+  }
+
+  /** A gap is the same for all readers. */
+  checkSkips(log: ObservedLog): void {
+    for (const { reader, partition, from, to } of this.#skips ?? [])
+      for (let offset = from; offset < to; offset++)
+        if (log.valueAt({ partition, offset }) !== undefined)
+          this.#findings.add('poll-skip', `${reader} skipped ${showPlace({ partition, offset })}, where others saw a record.`)
   }
 
   /** The final positions of the readers that reached the end. */

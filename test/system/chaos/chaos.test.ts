@@ -23,6 +23,7 @@ test('keeps all guarantees under crashes, pauses, network partitions and disk lo
     producerPauseMs: 20,
     retentionMs: null,
     hasGroups: true,
+    hasKafkaPort: true,
     say: (sentence) => t.diagnostic(sentence),
   })
   assert.ok(isClean(report), `${showReport(report)}\n\nThe history is ${report.historyPath}.`)

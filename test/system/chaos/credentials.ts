@@ -7,6 +7,10 @@ import { call, json } from '../api.ts'
 
 let authorization: string | undefined
 
+export function chaosKey(): string | undefined {
+  return authorization?.replace('Bearer ', '')
+}
+
 /** Sends the key, if there is one. */
 export class WebSocket extends BareWebSocket {
   constructor(url: string, protocols?: string | string[]) {

@@ -7,10 +7,11 @@ import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
-const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--secure] [--keep]
+const USAGE = `npm run stress -- chaos --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--kafka] [--secure] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
 --groups adds consumer groups, and kills and freezes their workers, members and coordinators.
+--kafka adds Kafka's producers and readers, and transactions of both protocols and over HTTP.
 --secure uses TLS on both ports, and a key.
 --keep keeps the history, data and logs of a run that is clean, too.`
 
@@ -23,6 +24,7 @@ async function main(): Promise<number> {
       'retention-s': { type: 'string', default: '60' },
       only: { type: 'string' },
       groups: { type: 'boolean', default: false },
+      kafka: { type: 'boolean', default: false },
       secure: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
@@ -65,6 +67,7 @@ async function main(): Promise<number> {
     quietMs: { min: 2_000, max: 6_000 },
     kinds,
     hasGroups: values.groups,
+    hasKafkaPort: values.kafka,
     isSecure: values.secure,
     diskShim: 'library' in shim ? shim.library : undefined,
     producerPauseMs: 20,

@@ -24,24 +24,27 @@ export interface ChaosReport {
   readonly recoveries: readonly Recovery[]
   readonly trims: TrimCounts
   readonly groups: readonly GroupReport[]
+  /** Of the topic with transactions. */
+  readonly transactions: Verdict | undefined
   /** Failures other than anomalies in the history. */
   readonly wrongs: readonly string[]
 }
 
-export function isClean({ verdict, groups, wrongs }: ChaosReport): boolean {
-  return [verdict, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
+export function isClean({ verdict, groups, transactions = verdict, wrongs }: ChaosReport): boolean {
+  return [verdict, transactions, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
 }
 
 /** Formats the report as text. */
 export function showReport(report: ChaosReport): string {
-  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, wrongs } = report
+  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, transactions, wrongs } = report
+  const verdicts = transactions === undefined ? [verdict] : [verdict, transactions]
   const sections = [
     table(
       ['operations', 'ok', 'unknown', 'failed'],
       [...operations].map(([name, counts]) => [name, counts.ok, counts.unknown, counts.failed]),
     ),
-    `records: ${verdict.produced.ok} acknowledged, ${verdict.produced.unknown} unknown (${verdict.unknownStored} of them stored), ` +
-      `${verdict.produced.failed} refused; ${verdict.seen} seen by all readers together`,
+    showRecords('records', verdict),
+    ...(transactions === undefined ? [] : [showRecords('in the topic with transactions', transactions)]),
     table(
       ['faults', 'times', 'longest gap ms', 'p50', 'of', 'from s', 'after healing ms'],
       [...new Set([...faults.keys(), ...gaps.keys()])].map((kind) => [
@@ -65,17 +68,24 @@ export function showReport(report: ChaosReport): string {
       ]),
     ),
     table(
-      ['anomalies', 'count'],
+      ['anomalies', 'count', 'with transactions'].slice(0, 1 + verdicts.length),
       (Object.keys(ANOMALIES) as (keyof typeof ANOMALIES)[]).map((name) => [
         name,
-        verdict.anomalies.get(name)?.count ?? 0,
+        ...verdicts.map(({ anomalies }) => anomalies.get(name)?.count ?? 0),
       ]),
     ),
-    ...[...verdict.anomalies].map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
+    ...verdicts.flatMap(({ anomalies }) => [...anomalies]).map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
     ...(report.groups.length === 0 ? [] : showGroups(report.groups)),
     ...(wrongs.length === 0 ? [] : [`also wrong:\n${wrongs.map(indented).join('\n')}`]),
   ]
   return sections.join('\n\n')
+}
+
+function showRecords(title: string, { produced, unknownStored, seen }: Verdict): string {
+  return (
+    `${title}: ${produced.ok} acknowledged, ${produced.unknown} unknown (${unknownStored} of them stored), ` +
+    `${produced.failed} refused; ${seen} seen by all readers together`
+  )
 }
 
 function showGroups(groups: readonly GroupReport[]): readonly string[] {

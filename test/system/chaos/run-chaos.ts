@@ -12,6 +12,7 @@ import { inflict } from './faults.ts'
 import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
 import { GapWatch, type PastEpisode } from './gaps.ts'
 import { GroupLoad } from './groups/group-load.ts'
+import { TransactionLoad } from './kafka/transaction-load.ts'
 import type { ChaosReport } from './report.ts'
 import { MemoryWatch } from './memory.ts'
 import { Operator } from './disk/operator.ts'
@@ -49,6 +50,8 @@ export interface ChaosOptions {
   readonly retentionMs: number | null
   /** Adds consumer groups to the load. */
   readonly hasGroups: boolean
+  /** Adds Kafka's clients and transactions to the load. */
+  readonly hasKafkaPort?: boolean
   /** See `ChaosClusterOptions`. */
   readonly isSecure?: boolean
   say(sentence: string): void
@@ -96,7 +99,8 @@ class ChaosRun {
     const { brokers, partitions, retentionMs, folder, hasGroups } = this.#options
     const replicas = Math.min(brokers, REPLICAS)
     const { urls } = this.#cluster
-    const load = { urls, topic: TOPIC, partitions }
+    const kafkaAddresses = this.#options.hasKafkaPort === true ? this.#cluster.kafkaAddresses : undefined
+    const load = { urls, kafkaAddresses, topic: TOPIC, partitions }
     await createTopic(urls, TOPIC, { partitions, replicationFactor: replicas, config: { retentionMs } })
     await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
     const wrong = (sentence: string): void => this.#wrong(sentence)
@@ -123,6 +127,9 @@ class ChaosRun {
       trimmed: (partition: number, logStart: number) => trimmer.observed(partition, logStart),
       unexpected: (sentence: string) => this.#wrong(sentence),
     }
+    const transactionLoad =
+      kafkaAddresses &&
+      (await TransactionLoad.start({ ...clients, folder, replicas, random: this.#random.fork('transactions'), count: (operation) => this.#count(operation) }))
     const producers = startProducers(clients)
     const readers = startReaders(clients)
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS)
@@ -133,20 +140,24 @@ class ChaosRun {
       say: this.#options.say,
     })
     let trims: TrimCounts
+    let transactions: ChaosReport['transactions']
     let groups: ChaosReport['groups']
     try {
       await this.#inject(groupLoad)
       groupLoad?.endFaults()
       await Promise.all([trimmer, ...producers].map((each) => each.stop()))
+      await transactionLoad?.stopProducers()
       await this.#untilWell(operator)
       await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
       await groupLoad?.drain().catch((error: unknown) => this.#wrong(String(error)))
+      await transactionLoad?.drain(HEAL_MS_MAX).catch((error: unknown) => this.#wrong(String(error)))
     } finally {
       clearInterval(sampling)
       await Promise.all([operator, trimmer, ...producers, ...readers].map((each) => each.stop()))
       trims = trimmer.finish((partition, below) => this.#history.add({ type: 'trim', partition, below }))
       await this.#history.close()
+      transactions = await transactionLoad?.finish()
       groups = (await groupLoad?.finish()) ?? []
     }
     const { unexpectedEnds } = this.#cluster
@@ -164,6 +175,7 @@ class ChaosRun {
       recoveries: this.#damagedDisks.recoveries,
       trims,
       groups,
+      transactions,
       wrongs: this.#wrongs,
     }
   }
@@ -263,8 +275,12 @@ class ChaosRun {
 
   #record(operation: Operation): void {
     this.#history.add(operation)
+    if (operation.type === 'produce') this.#gaps.add(operation)
+    this.#count(operation)
+  }
+
+  #count(operation: Operation): void {
     if (operation.type !== 'produce') return
-    this.#gaps.add(operation)
     const counts = this.#operations.get(operation.producer) ?? { ok: 0, unknown: 0, failed: 0 }
     this.#operations.set(operation.producer, counts)
     counts[operation.outcome]++

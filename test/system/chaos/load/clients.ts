@@ -1,16 +1,21 @@
 import type { Operation } from '../../../support/history/operation.ts'
 import type { Random } from '../../../support/random.ts'
+import { KafkaProducer } from '../kafka/producers.ts'
+import { KafkaReader } from '../kafka/reader.ts'
 import {
   BatchProducer,
   KeyProducer,
   PlainProducer,
   SequenceProducer,
+  type ProducerOptions,
   type RunningProducer,
 } from './producers.ts'
 import { ClientReader, PageReader, SocketReader, type Reader } from './readers.ts'
 
 export interface ClientsOptions {
   readonly urls: readonly string[]
+  /** In the order of `urls`. They add Kafka's clients. */
+  readonly kafkaAddresses?: readonly string[] | undefined
   readonly topic: string
   readonly partitions: number
   readonly random: Random
@@ -28,11 +33,17 @@ const PRODUCER_KINDS = {
   sequence: { Producer: SequenceProducer, count: 3 },
   plain: { Producer: PlainProducer, count: 2 },
   batch: { Producer: BatchProducer, count: 1 },
-} as const
+}
+const KAFKA_PRODUCERS = { kafka: { Producer: KafkaProducer, count: 2 } }
+
+type ProducerKinds = Record<string, { Producer: new (options: ProducerOptions) => RunningProducer; count: number }>
 
 /** Starts several producers of each kind. */
-export function startProducers(options: ClientsOptions): readonly RunningProducer[] {
-  return Object.entries(PRODUCER_KINDS).flatMap(([kind, { Producer, count }]) =>
+export function startProducers(
+  options: ClientsOptions,
+  kinds: ProducerKinds = { ...PRODUCER_KINDS, ...(options.kafkaAddresses && KAFKA_PRODUCERS) },
+): readonly RunningProducer[] {
+  return Object.entries(kinds).flatMap(([kind, { Producer, count }]) =>
     Array.from({ length: count }, (_, index) => {
       const name = `${kind}${index + 1}`
       return new Producer({ ...options, name, random: options.random.fork(name) })
@@ -44,14 +55,15 @@ const READER_KINDS = { client: ClientReader, socket: SocketReader, pages: PageRe
 
 /** Starts one reader of each kind per broker. */
 export function startReaders(options: ClientsOptions): readonly Reader[] {
-  const { urls } = options
+  const { urls, kafkaAddresses } = options
   return urls.flatMap((url, index) =>
-    Object.entries(READER_KINDS).map(
+    Object.entries({ ...READER_KINDS, ...(kafkaAddresses && { fetches: KafkaReader }) }).map(
       ([kind, Kind]) =>
         new Kind({
           ...options,
           name: `${kind}${index + 1}`,
           url,
+          kafkaAddress: kafkaAddresses?.[index],
           otherUrls: urls.filter((other) => other !== url),
         }),
     ),

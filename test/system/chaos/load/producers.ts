@@ -5,7 +5,7 @@ import {
   SynodProblem,
   type SynodClient,
 } from '../../../../clients/typescript/src/client.ts'
-import type { Outcome, ProducedRecord, ProduceOperation } from '../../../support/history/operation.ts'
+import type { Outcome, ProduceOperation } from '../../../support/history/operation.ts'
 import type { Random } from '../../../support/random.ts'
 import { isUnexpected, sendRecord, textOf, valueOf } from './sending.ts'
 import { WebSocket } from '../credentials.ts'
@@ -13,6 +13,7 @@ import { WebSocket } from '../credentials.ts'
 export interface ProducerOptions {
   readonly name: string
   readonly urls: readonly string[]
+  readonly kafkaAddresses?: readonly string[] | undefined
   readonly topic: string
   readonly partitions: number
   readonly random: Random
@@ -23,13 +24,10 @@ export interface ProducerOptions {
   unexpected(sentence: string): void
 }
 
-interface Sent {
-  readonly outcome: Outcome
-  readonly records: readonly ProducedRecord[]
-}
+export type Sent = Pick<ProduceOperation, 'outcome' | 'records' | 'isTransaction'>
 
 /** Runs operations sequentially until `stop` is called. */
-abstract class Producer {
+export abstract class Producer {
   protected readonly options: ProducerOptions
   protected isStopping = false
   readonly #identity: ProduceOperation['identity']

@@ -12,6 +12,7 @@ import { WebSocket } from '../credentials.ts'
 export interface ReaderOptions {
   readonly name: string
   readonly url: string
+  readonly kafkaAddress: string | undefined
   /** For readers that fail over to another broker. */
   readonly otherUrls: readonly string[]
   readonly topic: string
@@ -59,7 +60,7 @@ export abstract class Reader {
     this.options.record({ type: 'seek', reader: this.name, next: Object.fromEntries(this.positions) })
   }
 
-  protected given(records: readonly SynodRecord[]): void {
+  protected given(records: readonly Pick<SynodRecord, 'partition' | 'offset' | 'text'>[]): void {
     if (records.length === 0) return
     for (const { partition, offset } of records) this.positions.set(partition, offset + 1)
     this.options.record({
