@@ -260,14 +260,23 @@ test('readers may miss trimmed records, but must see all later ones', () => {
 
 test('with gaps, finds an aborted read, a torn transaction, and a record that only some readers get', () => {
   const transaction = (outcome: Outcome): Operation[] => [
-    produced('', undefined, { outcome, isTransaction: true, records: [{ value: 'a', partition: 0 }, { value: 'b', partition: 1 }] }),
+    produced('', undefined, {
+      outcome,
+      isTransaction: true,
+      records: [
+        { value: 'a', partition: 0 },
+        { value: 'b', partition: 1 },
+      ],
+    }),
     produced('c', '0@2'),
   ]
   const read = (reader: string, ...records: SeenRecord[]): Operation[] => [
     { type: 'seek', reader, next: {} },
     { type: 'poll', reader, records: [...records, [0, 2, 'c']] },
   ]
-  const found = (...parts: Operation[][]) => [...checkHistory(parts.flat(), { hasGaps: true }).anomalies.keys()]
+  const found = (...parts: Operation[][]) => [
+    ...checkHistory(parts.flat(), { hasGaps: true }).anomalies.keys(),
+  ]
   const whole = read('r', [0, 0, 'a'], [1, 0, 'b'])
   assert.deepEqual(found(transaction('unknown'), whole), [])
   assert.deepEqual(found(transaction('failed'), read('r')), [])

@@ -24,7 +24,10 @@ export interface Verdict {
 }
 
 /** Checks a whole history at once. */
-export function checkHistory(operations: Iterable<Operation>, options?: { readonly hasGaps: boolean }): Verdict {
+export function checkHistory(
+  operations: Iterable<Operation>,
+  options?: { readonly hasGaps: boolean },
+): Verdict {
   const checker = new HistoryChecker(options)
   for (const operation of operations) checker.add(operation)
   return checker.finish()
@@ -179,7 +182,10 @@ export class HistoryChecker {
     const there = records.find(({ value }) => this.#log.placeOf(value) !== undefined)
     const missing = records.find(({ value }) => this.#log.placeOf(value) === undefined)
     if (there !== undefined && missing !== undefined)
-      this.#findings.add('torn-batch', `Of a transaction of ${producer}, ${there.value} was read and ${missing.value} was not.`)
+      this.#findings.add(
+        'torn-batch',
+        `Of a transaction of ${producer}, ${there.value} was read and ${missing.value} was not.`,
+      )
   }
 
   /** Two receipts never name the same offset, even if no reader saw it. */

@@ -32,7 +32,8 @@ export class ReaderOrder {
     const seenHere = new Set<number>()
     for (const [partition, offset] of records) {
       const due = state.due.get(partition) ?? state.restDue
-      if (due !== undefined && offset > due && this.#skips !== undefined) this.#skips.push({ reader, partition, from: due, to: offset })
+      if (due !== undefined && offset > due && this.#skips !== undefined)
+        this.#skips.push({ reader, partition, from: due, to: offset })
       else if (due !== undefined && offset !== due) {
         const isInside = seenHere.has(partition)
         const [backwards, skip] = isInside
@@ -58,7 +59,10 @@ export class ReaderOrder {
     for (const { reader, partition, from, to } of this.#skips ?? [])
       for (let offset = from; offset < to; offset++)
         if (log.valueAt({ partition, offset }) !== undefined)
-          this.#findings.add('poll-skip', `${reader} skipped ${showPlace({ partition, offset })}, where others saw a record.`)
+          this.#findings.add(
+            'poll-skip',
+            `${reader} skipped ${showPlace({ partition, offset })}, where others saw a record.`,
+          )
   }
 
   /** The final positions of the readers that reached the end. */

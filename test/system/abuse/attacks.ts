@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { frameOf } from '../../api/kafka/support/wire-client.ts'
 import { handshake } from './support.ts'
 
 const MIB = 2 ** 20
@@ -12,7 +13,7 @@ export const WIDE_PARTITIONS = 100
 export interface Attack {
   /** The pool that it fills. */
   readonly pool: string
-  readonly port?: 'internal'
+  readonly port?: 'internal' | 'kafka'
   /** `authorization` is a header line with a hostile key. `round` differs for each connection. */
   run(socket: Socket, authorization: string, round: number): void
 }
@@ -50,6 +51,24 @@ function subscribeOften(
     frame({ type: 'subscribe', id: `${index}`, sid: `s${index}`, ...fieldsOf(index) }),
   )
   sendAll(socket, upgrade('/v1/ws', key), ...frames)
+}
+
+/** The requests with which a Kafka client presents the key of this header line. */
+export function kafkaLogin(authorization: string): Buffer {
+  const authBytes = Buffer.from(`\0key\0${authorization.trim().split(' ').at(-1)}`)
+  return Buffer.concat([
+    frameOf('SaslHandshake', { mechanism: 'PLAIN' }),
+    frameOf('SaslAuthenticate', { authBytes }),
+  ])
+}
+
+function kafkaFetch(topic: string, offsets: readonly number[], maxWaitMs: number): Buffer {
+  const partitions = offsets.map((fetchOffset, partition) => ({
+    partition,
+    fetchOffset,
+    partitionMaxBytes: 8 * MIB,
+  }))
+  return frameOf('Fetch', { maxWaitMs, minBytes: 1, topics: [{ topic, partitions }] }, 12)
 }
 
 export const ATTACKS: Readonly<Record<string, Attack>> = {
@@ -136,6 +155,18 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
           `${key}Content-Length: 0\r\n`,
         ).repeat(3),
       ),
+  },
+  'says nothing to the Kafka port': { pool: 'public-connections', port: 'kafka', run: () => {} },
+  'never ends a Kafka request': {
+    pool: 'bodies',
+    port: 'kafka',
+    run: (socket, key) => sendAll(socket, kafkaLogin(key), Buffer.of(1, 0, 0, 0), SPACES),
+  },
+  'reads no response to a Fetch': {
+    pool: 'backlogs',
+    port: 'kafka',
+    run: (socket, key, round) =>
+      sendAll(socket, kafkaLogin(key), ...Array<Buffer>(5).fill(kafkaFetch('deep', [offsetOf(round)], 0))),
   },
   'watches the cluster many times': {
     pool: 'readers',

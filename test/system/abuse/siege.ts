@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { WebSocket } from 'ws'
-import { readClusterFile } from '../../../src/cli/dev/cluster-file.ts'
+import { readClusterFile, type DevBroker } from '../../../src/cli/dev/cluster-file.ts'
+import { recordBatch, recordsIn } from '../../api/kafka/support/record-batches.ts'
+import { WireClient } from '../../api/kafka/support/wire-client.ts'
 import type { DevCluster } from '../../support/dev-cluster.ts'
 import { call, createTopic, json, produce } from '../api.ts'
-import { DEEP, WIDE_PARTITIONS, type Attack } from './attacks.ts'
+import { DEEP, kafkaLogin, WIDE_PARTITIONS, type Attack } from './attacks.ts'
 
 /** An attacker whose connection was closed returns after this time. */
 const RETURN_MS = 2_000
@@ -22,7 +24,7 @@ const bearer = (key: string) => ({ authorization: `Bearer ${key}` })
 /** Hostile connections at the first broker of a cluster, and callers who must not notice them. */
 export class Siege {
   readonly #url: string
-  readonly #internalPort: number
+  readonly #ports: Record<'public' | 'internal' | 'kafka', number>
   readonly #keys: { readonly admin: string; readonly modest: string; readonly hostile: readonly string[] }
   readonly #sockets = new Set<Socket>()
   #generation = 0
@@ -33,11 +35,11 @@ export class Siege {
 
   private constructor(
     url: string,
-    internalPort: number,
+    { internalPort, kafkaPort }: DevBroker,
     [admin = '', modest = '', ...hostile]: readonly string[],
   ) {
     this.#url = url
-    this.#internalPort = internalPort
+    this.#ports = { public: Number(new URL(url).port), internal: internalPort, kafka: kafkaPort! }
     this.#keys = { admin, modest, hostile }
   }
 
@@ -64,14 +66,14 @@ export class Siege {
         String((await call(url, '/v1/keys', json('POST', { name: 'k', grants }, headers))).body['key']),
       )
     }
-    return new Siege(url, readClusterFile(cluster.folder)!.brokers[0]!.internalPort, keys)
+    return new Siege(url, readClusterFile(cluster.folder)!.brokers[0]!, keys)
   }
 
   /** Adds one attacker, who connects again whenever the broker closes its connection, until `lift`. */
   add(attack: Attack, generation = this.#generation): void {
     if (generation !== this.#generation) return
     const round = this.connectionCount++
-    const port = attack.port === 'internal' ? this.#internalPort : Number(new URL(this.#url).port)
+    const port = this.#ports[attack.port ?? 'public']
     const localAddress = addressOf((round % HOSTILE_ADDRESSES) + (this.sharesAddress ? 0 : 1))
     const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true }).pause()
     this.#sockets.add(socket)
@@ -124,9 +126,28 @@ export class Siege {
       ingest: () => expect(200, modest, '/v1/topics/orders/ingest', post('{"value":1}\n'.repeat(100))),
       page: () => expect(200, modest, '/v1/topics/orders/records?from=earliest&limit=5'),
       session: () => this.#readInSession(modest),
+      kafka: () => this.#useKafka(modest),
       probe: () => expect(200, undefined, '/readyz'),
       administrator: () =>
         expect(200, admin, '/v1/keys/anonymous', { ...post('{"grants":[]}'), method: 'PATCH' }),
+    }
+  }
+
+  async #useKafka(key: string): Promise<void> {
+    const client = await WireClient.connect(this.#ports.kafka)
+    try {
+      client.socket.write(kafkaLogin(key))
+      await Promise.all([client.nextFrame(), client.nextFrame()])
+      const topicData = [{ name: 'orders', partitionData: [{ records: recordBatch(['x'.repeat(100_000)]) }] }]
+      const [stored] = (await client.call('Produce', { acks: -1, topicData }, 11)).responses[0]!
+        .partitionResponses
+      const topics = [
+        { topic: 'orders', partitions: [{ fetchOffset: stored!.baseOffset, partitionMaxBytes: 1 }] },
+      ]
+      const [read] = (await client.call('Fetch', { topics }, 12)).responses[0]!.partitions
+      assert.deepEqual([stored!.errorCode, read!.errorCode, recordsIn(read!.records).length], [0, 0, 1])
+    } finally {
+      client.close()
     }
   }
 

@@ -31,12 +31,15 @@ export interface ChaosReport {
 }
 
 export function isClean({ verdict, groups, transactions = verdict, wrongs }: ChaosReport): boolean {
-  return [verdict, transactions, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
+  return (
+    [verdict, transactions, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
+  )
 }
 
 /** Formats the report as text. */
 export function showReport(report: ChaosReport): string {
-  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, transactions, wrongs } = report
+  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, transactions, wrongs } =
+    report
   const verdicts = transactions === undefined ? [verdict] : [verdict, transactions]
   const sections = [
     table(
@@ -74,7 +77,9 @@ export function showReport(report: ChaosReport): string {
         ...verdicts.map(({ anomalies }) => anomalies.get(name)?.count ?? 0),
       ]),
     ),
-    ...verdicts.flatMap(({ anomalies }) => [...anomalies]).map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
+    ...verdicts
+      .flatMap(({ anomalies }) => [...anomalies])
+      .map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
     ...(report.groups.length === 0 ? [] : showGroups(report.groups)),
     ...(wrongs.length === 0 ? [] : [`also wrong:\n${wrongs.map(indented).join('\n')}`]),
   ]

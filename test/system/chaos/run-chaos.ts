@@ -129,7 +129,13 @@ class ChaosRun {
     }
     const transactionLoad =
       kafkaAddresses &&
-      (await TransactionLoad.start({ ...clients, folder, replicas, random: this.#random.fork('transactions'), count: (operation) => this.#count(operation) }))
+      (await TransactionLoad.start({
+        ...clients,
+        folder,
+        replicas,
+        random: this.#random.fork('transactions'),
+        count: (operation) => this.#count(operation),
+      }))
     const producers = startProducers(clients)
     const readers = startReaders(clients)
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS)

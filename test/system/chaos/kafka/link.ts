@@ -58,7 +58,7 @@ export class KafkaLink {
     request: Sparse<Request<Name>>,
     partOf: (response: Decoded<Name, 'response'>) => Part,
   ): Promise<Part | undefined> {
-    for (const endMs = performance.now() + REPEAT_MS_MAX; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + REPEAT_MS_MAX; performance.now() < endMs;) {
       const response = await this.call(name, request, version)
       if (response === undefined) continue
       const part = partOf(response)

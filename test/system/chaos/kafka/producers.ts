@@ -46,12 +46,16 @@ export class KafkaProducer extends Producer {
     const stored = await this.write(batch)
     // A later batch of a new producer id could overtake this one, so this producer could no longer be checked.
     if (stored === undefined) this.isStopping = true
-    return stored === undefined ? { outcome: 'unknown', records: batch.records } : { outcome: 'ok', records: stored }
+    return stored === undefined
+      ? { outcome: 'unknown', records: batch.records }
+      : { outcome: 'ok', records: stored }
   }
 
   protected draw(name: string, partition: number) {
     const { random } = this.options
-    const texts = Array.from({ length: 1 + random.integer(4) }, (_, index) => textOf(`${this.name}-${name}-${index}`, random))
+    const texts = Array.from({ length: 1 + random.integer(4) }, (_, index) =>
+      textOf(`${this.name}-${name}-${index}`, random),
+    )
     return { partition, texts, records: texts.map((text) => ({ value: valueOf(text), partition })) }
   }
 
@@ -65,10 +69,17 @@ export class KafkaProducer extends Producer {
   }
 
   /** Returns the records with their offsets, if they were stored. */
-  protected async write({ partition, texts, records }: ReturnType<KafkaProducer['draw']>): Promise<ProducedRecord[] | undefined> {
+  protected async write({
+    partition,
+    texts,
+    records,
+  }: ReturnType<KafkaProducer['draw']>): Promise<ProducedRecord[] | undefined> {
     const { transactionalId, session } = this
     const seq = session!.seqs[partition] ?? 0
-    const batch = recordBatch(texts, { producer: { ...session!, seq }, attributes: transactionalId === null ? 0 : TRANSACTIONAL })
+    const batch = recordBatch(texts, {
+      producer: { ...session!, seq },
+      attributes: transactionalId === null ? 0 : TRANSACTIONAL,
+    })
     const topicData = [{ name: this.options.topic, partitionData: [{ index: partition, records: batch }] }]
     const part = await this.link.repeat(
       ['Produce', this.produceVersion],
@@ -80,7 +91,10 @@ export class KafkaProducer extends Producer {
     return records.map((record, index) => ({ ...record, offset: part.baseOffset + index }))
   }
 
-  protected succeeded<Part extends { readonly errorCode: number }>(api: string, part: Part | undefined): part is Part {
+  protected succeeded<Part extends { readonly errorCode: number }>(
+    api: string,
+    part: Part | undefined,
+  ): part is Part {
     if (part === undefined || part.errorCode === 0) return part !== undefined
     if (this.transactionalId === null || !AFTER_TIMEOUT.includes(part.errorCode))
       this.options.unexpected(`${this.name}: ${api} got ${JSON.stringify(part)}.`)
@@ -127,9 +141,13 @@ export class KafkaTransactions extends KafkaProducer {
       v3AndBelowProducerEpoch: this.session!.epoch,
       v3AndBelowTopics: [{ name: this.options.topic, partitions }],
     }
-    const part = await this.link.repeat(['AddPartitionsToTxn', 3], request, ({ resultsByTopicV3AndBelow: [topic] }) => ({
-      errorCode: topic!.resultsByPartition[0]!.partitionErrorCode,
-    }))
+    const part = await this.link.repeat(
+      ['AddPartitionsToTxn', 3],
+      request,
+      ({ resultsByTopicV3AndBelow: [topic] }) => ({
+        errorCode: topic!.resultsByPartition[0]!.partitionErrorCode,
+      }),
+    )
     return this.succeeded('AddPartitionsToTxn', part)
   }
 
@@ -142,7 +160,8 @@ export class KafkaTransactions extends KafkaProducer {
     const isEnded = this.succeeded('EndTxn', response)
     // Under protocol 1, a late EndTxn that is the first request of its connection can end the next transaction, as in Kafka.
     const mayBeLate = this.link.lostCount > lostAtStart + (isSameConnection ? 1 : 0)
-    if (isEnded && this.isNewProtocol) this.session = { id: response.producerId, epoch: response.producerEpoch, seqs: [] }
+    if (isEnded && this.isNewProtocol)
+      this.session = { id: response.producerId, epoch: response.producerEpoch, seqs: [] }
     else if (!isEnded || mayBeLate) this.session = undefined
     return isEnded
   }

@@ -15,17 +15,31 @@ export class KafkaReader extends Reader {
     const link = new KafkaLink([kafkaAddress!])
     this.seek()
     while (!this.isStopped) {
-      const partitions = [...this.positions].map(([partition, fetchOffset]) => ({ partition, fetchOffset, partitionMaxBytes: 256 * 1024 }))
-      const request = { maxWaitMs: 500, minBytes: 1, isolationLevel: READ_COMMITTED, topics: [{ topic, partitions }] }
+      const partitions = [...this.positions].map(([partition, fetchOffset]) => ({
+        partition,
+        fetchOffset,
+        partitionMaxBytes: 256 * 1024,
+      }))
+      const request = {
+        maxWaitMs: 500,
+        minBytes: 1,
+        isolationLevel: READ_COMMITTED,
+        topics: [{ topic, partitions }],
+      }
       const response = await link.call('Fetch', request, 12)
       if (this.isStopped) break
       const parts = response?.responses[0]?.partitions ?? []
       for (const { partitionIndex: partition, errorCode, records } of parts) {
         const from = this.positions.get(partition)!
         if (errorCode === KAFKA_ERROR.OFFSET_OUT_OF_RANGE) await this.#skip(partition, from)
-        else if (errorCode !== 0 && !RETRIED.includes(errorCode)) this.options.unexpected(`${this.name}: error ${errorCode} at ${partition}@${from}.`)
+        else if (errorCode !== 0 && !RETRIED.includes(errorCode))
+          this.options.unexpected(`${this.name}: error ${errorCode} at ${partition}@${from}.`)
         const fetched = recordsIn(records).filter(({ offset }) => offset >= from)
-        this.given(fetched.filter(({ isControl }) => !isControl).map(({ offset, value }) => ({ partition, offset, text: String(value) })))
+        this.given(
+          fetched
+            .filter(({ isControl }) => !isControl)
+            .map(({ offset, value }) => ({ partition, offset, text: String(value) })),
+        )
         if (fetched.length > 0) this.positions.set(partition, fetched.at(-1)!.offset + 1)
       }
       if (parts.every(({ errorCode }) => errorCode !== 0)) await pause(RETRY_MS)
@@ -40,7 +54,10 @@ export class KafkaReader extends Reader {
       () => undefined,
     )
     if (logStart === undefined) return
-    if (logStart <= from) return this.options.unexpected(`${this.name}: ${partition}@${from} is out of range, but the log begins at ${logStart}.`)
+    if (logStart <= from)
+      return this.options.unexpected(
+        `${this.name}: ${partition}@${from} is out of range, but the log begins at ${logStart}.`,
+      )
     this.skipTo(partition, logStart)
     this.seek()
   }

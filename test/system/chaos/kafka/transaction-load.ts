@@ -5,7 +5,13 @@ import { checkFileWith, HistoryFile } from '../../../support/history/history-fil
 import type { Operation } from '../../../support/history/operation.ts'
 import { call, json } from '../../api.ts'
 import { startProducers, startReaders, type ClientsOptions } from '../load/clients.ts'
-import { KeyProducer, Producer, type ProducerOptions, type RunningProducer, type Sent } from '../load/producers.ts'
+import {
+  KeyProducer,
+  Producer,
+  type ProducerOptions,
+  type RunningProducer,
+  type Sent,
+} from '../load/producers.ts'
 import type { Reader } from '../load/readers.ts'
 import { isUnexpected, textOf, valueOf } from '../load/sending.ts'
 import { createTopic } from '../load/topic.ts'
@@ -32,11 +38,19 @@ class HttpTransactions extends Producer {
     const request = json('POST', { records: drafts }, { 'idempotency-key': `${this.name}-${count}` })
     let isUnclear = false
     for (let triesLeft = random.pick([1, 2, 20, 20]); triesLeft > 0; triesLeft--, this.next()) {
-      const { status, body } = await call(new URL(this.path).origin, '/v1/transactions', { ...request, signal: AbortSignal.timeout(TRY_MS) }).catch(() => ({ status: 503, body: {} as Record<string, unknown> }))
+      const { status, body } = await call(new URL(this.path).origin, '/v1/transactions', {
+        ...request,
+        signal: AbortSignal.timeout(TRY_MS),
+      }).catch(() => ({ status: 503, body: {} as Record<string, unknown> }))
       const results = body['results'] as { offset: number }[] | undefined
       if (status === 200)
-        return { outcome: 'ok', isTransaction: true, records: records.map((record, index) => ({ ...record, offset: results![index]!.offset })) }
-      if (isUnexpected(status) && body['retryable'] !== true) this.options.unexpected(`${this.name}: ${JSON.stringify(body)}`)
+        return {
+          outcome: 'ok',
+          isTransaction: true,
+          records: records.map((record, index) => ({ ...record, offset: results![index]!.offset })),
+        }
+      if (isUnexpected(status) && body['retryable'] !== true)
+        this.options.unexpected(`${this.name}: ${JSON.stringify(body)}`)
       isUnclear ||= body['sideEffects'] !== 'none'
     }
     return { outcome: isUnclear ? 'unknown' : 'failed', isTransaction: true, records }
@@ -64,7 +78,11 @@ export class TransactionLoad {
   readonly #readers: readonly Reader[]
 
   static async start(options: Options): Promise<TransactionLoad> {
-    await createTopic(options.urls, TOPIC, { partitions: PARTITIONS, replicationFactor: options.replicas, config: { retentionMs: null } })
+    await createTopic(options.urls, TOPIC, {
+      partitions: PARTITIONS,
+      replicationFactor: options.replicas,
+      config: { retentionMs: null },
+    })
     return new TransactionLoad(options)
   }
 
@@ -88,20 +106,43 @@ export class TransactionLoad {
     const ends = new Map<number, number>()
     for (let partition = 0; partition < PARTITIONS; partition++) {
       const [text, startMs] = [`last-${partition}`, performance.now()]
-      const request = { method: 'POST', body: text, headers: { 'content-type': 'text/plain', 'idempotency-key': text } }
-      const offset = await eventually(async () => {
-        const { status, body } = await call(this.#clients.urls[0]!, `/v1/topics/${TOPIC}/records?partition=${partition}`, request)
-        if (status >= 300) throw new Error(JSON.stringify(body))
-        return Number(body['offset'])
-      }, { timeoutMs })
+      const request = {
+        method: 'POST',
+        body: text,
+        headers: { 'content-type': 'text/plain', 'idempotency-key': text },
+      }
+      const offset = await eventually(
+        async () => {
+          const { status, body } = await call(
+            this.#clients.urls[0]!,
+            `/v1/topics/${TOPIC}/records?partition=${partition}`,
+            request,
+          )
+          if (status >= 300) throw new Error(JSON.stringify(body))
+          return Number(body['offset'])
+        },
+        { timeoutMs },
+      )
       const records = [{ value: valueOf(text), partition, offset }]
-      this.#history.add({ type: 'produce', producer: 'last', identity: 'key', startMs, endMs: performance.now(), outcome: 'ok', records })
+      this.#history.add({
+        type: 'produce',
+        producer: 'last',
+        identity: 'key',
+        startMs,
+        endMs: performance.now(),
+        outcome: 'ok',
+        records,
+      })
       ends.set(partition, offset + 1)
     }
-    await eventually(() => {
-      const behind = this.#readers.filter((reader) => !reader.hasReached(ends))
-      if (behind.length > 0) throw new Error(`In ${TOPIC}, ${behind.map(({ name }) => name).join(', ')} stay behind.`)
-    }, { timeoutMs })
+    await eventually(
+      () => {
+        const behind = this.#readers.filter((reader) => !reader.hasReached(ends))
+        if (behind.length > 0)
+          throw new Error(`In ${TOPIC}, ${behind.map(({ name }) => name).join(', ')} stay behind.`)
+      },
+      { timeoutMs },
+    )
   }
 
   async finish(): Promise<Verdict> {

@@ -36,7 +36,10 @@ const PRODUCER_KINDS = {
 }
 const KAFKA_PRODUCERS = { kafka: { Producer: KafkaProducer, count: 2 } }
 
-type ProducerKinds = Record<string, { Producer: new (options: ProducerOptions) => RunningProducer; count: number }>
+type ProducerKinds = Record<
+  string,
+  { Producer: new (options: ProducerOptions) => RunningProducer; count: number }
+>
 
 /** Starts several producers of each kind. */
 export function startProducers(
