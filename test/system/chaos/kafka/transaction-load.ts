@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../../support/eventually.ts'
 import { HistoryChecker, type Verdict } from '../../../support/history/check-history.ts'
 import { checkFileWith, HistoryFile } from '../../../support/history/history-file.ts'
@@ -20,6 +21,7 @@ import { KafkaTransactions, OldKafkaTransactions } from './producers.ts'
 const TOPIC = 'chaos-transactions'
 const PARTITIONS = 4
 const TRY_MS = 3_000
+const RETRY_MS = 200
 
 /** One call for each transaction. It repeats most of them with their key, at the next broker. */
 class HttpTransactions extends Producer {
@@ -52,6 +54,7 @@ class HttpTransactions extends Producer {
       if (isUnexpected(status) && body['retryable'] !== true)
         this.options.unexpected(`${this.name}: ${JSON.stringify(body)}`)
       isUnclear ||= body['sideEffects'] !== 'none'
+      await pause(RETRY_MS)
     }
     return { outcome: isUnclear ? 'unknown' : 'failed', isTransaction: true, records }
   }
