@@ -35,6 +35,8 @@ RIGHT_REJECTIONS = re.compile(
             "name the same delivery",
             "'jwks' excludes",
             "An erasure takes up to",
+            # A schema counts characters, not bytes.
+            "is not a valid group name",
             "A recovery needs 'lost'",
             # A selection has one validator for all protocols.
             "A key prefix is empty",
