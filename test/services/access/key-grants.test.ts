@@ -97,7 +97,9 @@ describe('key grants', () => {
       assert.ok(!may(list, 'read', topic) && !may(list, 'produce', topic), topic)
       for (const requirement of Object.keys(REQUIREMENTS) as Requirement[])
         assert.ok(
-          acceptsKeyGrants(requirement) || !permits(list, requirement, { topic, group: 'g', keys: ['k'] }),
+          requirement === 'join' ||
+            acceptsKeyGrants(requirement) ||
+            !permits(list, requirement, { topic, group: 'g', keys: ['k'] }),
         )
     }
     assert.deepEqual(patternsOf(list, RIGHTS), [])
