@@ -13,7 +13,7 @@ import (
 	"synod.dev/client"
 )
 
-// runCaller takes URL TOPIC ACTION. See "The caller" in clients/CONFORMANCE.md.
+// runCaller takes URL TOPIC ACTION. See "The caller" in clients/CONFORMANCE-ACCESS.md.
 func runCaller(args []string) {
 	sayEnd(call(context.Background(), args[0], args[1], args[2]))
 }

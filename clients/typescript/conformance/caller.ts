@@ -1,4 +1,4 @@
-/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE.md. */
+/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE-ACCESS.md. */
 import { createInterface } from 'node:readline'
 import { inspect } from 'node:util'
 import { WebSocket } from 'ws'

@@ -34,7 +34,7 @@ const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void
   'access-redirect': redirect,
 }
 
-/** Runs those access cases of clients/CONFORMANCE.md whose names match, against a broker of their own. */
+/** Runs those access cases of clients/CONFORMANCE-ACCESS.md whose names match, against a broker of their own. */
 export async function runAccessCases(
   program: string,
   folder: string,

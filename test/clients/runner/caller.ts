@@ -20,7 +20,7 @@ export interface CallerOptions {
   readonly recordKey?: string
 }
 
-/** A client process of any language. See "The caller" in clients/CONFORMANCE.md. */
+/** A client process of any language. See "The caller" in clients/CONFORMANCE-ACCESS.md. */
 export class Caller {
   readonly offsets: number[] = []
   /** All that the process has written. */

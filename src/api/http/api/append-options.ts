@@ -65,7 +65,7 @@ function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempo
   const gaps = headers['producer-gaps'] === true
   if ((id ?? epoch ?? seq) === undefined) {
     if (!gaps)
-      return key === undefined ? undefined : { kind: 'key', key, fingerprint: fingerprintOf(request) }
+      return key === undefined ? undefined : { kind: 'key', key, fingerprint: requestFingerprint(request) }
     throw invalid(
       'The request has Producer-Gaps, but no producer.',
       'Add Producer-Id, Producer-Epoch and Producer-Seq.',
@@ -85,7 +85,7 @@ function idempotencyOf(request: ApiRequest, headers: IdempotencyHeaders): Idempo
  * Covers everything that determines the stored records, so reusing a key for a different request is detected. Fingerprints are
  * stored in the log: do not change how they are computed.
  */
-export function fingerprintOf({ incoming: { url = '', rawHeaders }, search, body }: ApiRequest): Buffer {
+export function requestFingerprint({ incoming: { url = '', rawHeaders }, search, body }: ApiRequest): Buffer {
   const hash = createHash('sha256').update(`${url.split('?', 1)[0]}\n${withoutToolParameters(search)}\n`)
   const headers: (readonly [name: string, value: string | undefined])[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {

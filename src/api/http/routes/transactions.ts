@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { BATCH_RECORDS_MAX } from '../../service/produce/record-limits.ts'
 import { transact, type GroupAck } from '../../service/transact.ts'
-import { fingerprintOf } from '../api/append-options.ts'
+import { requestFingerprint } from '../api/append-options.ts'
 import { produceEndpoint, type Endpoint } from '../api/endpoint.ts'
 import {
   deliverySchema,
@@ -115,7 +115,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = produceEndpoint({
     const { records, receipts, isReplay } = await transact(request, request.body.length, () => {
       const parsed = parseTransaction(request.body)
       const { settle = [] } = validateFields(settleSchema, { settle: parsed.settle })
-      const idempotency = key === undefined ? undefined : { key, fingerprint: fingerprintOf(request) }
+      const idempotency = key === undefined ? undefined : { key, fingerprint: requestFingerprint(request) }
       return { records: parsed.records, settle: settle.map(groupAckOf), idempotency }
     })
     const headers = commonHeaders(request)

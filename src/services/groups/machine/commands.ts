@@ -172,7 +172,7 @@ export interface RecoverCommand {
 /** Saves the time. The other fields belong to this command because brokers of level 2 ignore fields, but stop at a new kind. */
 export interface TickCommand {
   readonly kind: 'tick'
-  /** Replaces the whole state. See state-copy.ts. */
+  /** Replaces the whole state. See `encodeStateCopy`. */
   readonly state?: string | undefined
   /** The cluster's feature level. */
   readonly level?: number | undefined

@@ -1,4 +1,5 @@
 // The stored form of a shard. A key is a letter followed by numbers, and a value is a JSON array.
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
@@ -57,6 +58,9 @@ export const ROW_FIELDS = {
     'reason'] satisfies (keyof OpenRecord)[],
   ...KAFKA_ROW_FIELDS,
 }
+
+/** The size of the largest record, which every link and journal can carry. */
+const COPY_BYTES_MAX = 8 * 1024 * 1024
 
 type Values = readonly unknown[]
 /** Consecutive records in the same state. A chunk is a list of them. */
@@ -146,6 +150,18 @@ export class ShardRows {
       },
     }
   }
+}
+
+/** All rows as one text, which fits into a command. Undefined if they are too many. See "Versions" in DESIGN.md. */
+export function encodeStateCopy(rows: Iterable<Row>): string | undefined {
+  const pairs = Array.from(rows, ({ key, value }) => [asBuffer(key).toString(), asBuffer(value!).toString()])
+  const text = deflateRawSync(JSON.stringify(pairs), { level: 1 }).toString('base64')
+  return text.length <= COPY_BYTES_MAX ? text : undefined
+}
+
+export function decodeStateCopy(text: string): Row[] {
+  const pairs = JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString()) as [string, string][]
+  return pairs.map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) }))
 }
 
 function markClean({ dirty, dirtyChunks, kafka, now, serial, level, tombstones }: ShardState) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
-import { encodeStateCopy } from '../../../../src/services/groups/machine/state-copy.ts'
+import { encodeStateCopy } from '../../../../src/services/groups/machine/rows.ts'
 import { formerShardIndex, shardIndex } from '../../../../src/services/groups/placement.ts'
 import { createCommand, entryOf, rowTexts, TestGroup, TestShard } from '../machine/test-shard.ts'
 import { all, groupScene, PLAIN_SPEC, valuesOf } from './scene.ts'

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 
-/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE.md. */
+/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE-ACCESS.md. */
 final class Caller {
   private static final Scanner LINES = new Scanner(System.in);
 

@@ -1,11 +1,11 @@
-import { asBuffer } from '../../../base/codec/bytes.ts'
-import { mapped, remainingBytes } from '../../../base/codec/layout.ts'
-import type { Row } from '../../../replication/replica/state-machine.ts'
-import { Participation, participationError } from '../../log/port/participation.ts'
-import type { TransactionRef } from '../../log/port/transaction.ts'
-import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../port/kafka.ts'
-import { GROUP_RULES_LEVEL } from '../port/settings.ts'
-import type { RecordId } from '../port/status.ts'
+import { asBuffer } from '../../../../base/codec/bytes.ts'
+import { mapped, remainingBytes } from '../../../../base/codec/layout.ts'
+import type { Row } from '../../../../replication/replica/state-machine.ts'
+import { Participation, participationError } from '../../../log/port/participation.ts'
+import type { TransactionRef } from '../../../log/port/transaction.ts'
+import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../../port/kafka.ts'
+import { GROUP_RULES_LEVEL } from '../../port/settings.ts'
+import type { RecordId } from '../../port/status.ts'
 import type {
   MarkerCommand,
   RecordRun,
@@ -13,17 +13,17 @@ import type {
   SettleCommand,
   ShardRefusal,
   StageCommand,
-} from './commands.ts'
-import type { StoreCommand } from './kafka/commands.ts'
-import type { KafkaOffsets } from './kafka/offsets.ts'
-import type { OrderedDeliveries } from './ordered-deliveries.ts'
-import type { OrderedPartitions } from './ordered-partitions.ts'
-import type { QueueRecords } from './queue-records.ts'
-import { isInRuns, recordsInRuns, toRuns } from './runs.ts'
-import type { ShardState } from './shard-state.ts'
-import type { ConsumerGroup, Delivery, GroupPartition } from './state.ts'
+} from '../commands.ts'
+import type { StoreCommand } from '../kafka/commands.ts'
+import type { KafkaOffsets } from '../kafka/offsets.ts'
+import type { OrderedDeliveries } from '../ordered-deliveries.ts'
+import type { OrderedPartitions } from '../ordered-partitions.ts'
+import type { QueueRecords } from '../queue-records.ts'
+import { isInRuns, recordsInRuns, toRuns } from '../runs.ts'
+import type { ShardState } from '../shard-state.ts'
+import type { ConsumerGroup, Delivery, GroupPartition } from '../state.ts'
 
-/** The first bytes of the rows' keys. Those of rows.ts are letters. */
+/** The first bytes of the rows' keys. Those of ../rows.ts are letters. */
 const TAGS = { open: 1, ended: 2 }
 /** What a staged offset costs besides its metadata. */
 const OFFSET_BYTES = 64
@@ -61,7 +61,7 @@ export function isStagingRow({ key }: Row): boolean {
   return key[0] === TAGS.open || key[0] === TAGS.ended
 }
 
-/** Holds what transactions write to a shard, until their markers arrive. See "Transactions" in DESIGN.md. */
+/** Holds what transactions write to a shard, until their markers arrive. See "Transactions" in ../DESIGN.md. */
 export class Staging {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
