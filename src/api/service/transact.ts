@@ -184,7 +184,7 @@ async function commit(begun: SingleTransaction, stored: StoredReceipts): Promise
   }
 }
 
-/** Before the commit, the fate of a single write does not matter: without a commit, nobody sees it. */
+/** Before the commit, the fate of a single write does not matter: without a commit, no reader gets it. */
 function throwAborted(cause: unknown): never {
   if (!hasCode(cause, 'outcome-unknown')) throw cause
   throw new SynodError(
