@@ -95,6 +95,11 @@ export interface KafkaAddress {
   readonly port: number
 }
 
+/** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
+export function hostAndPort({ host, port }: KafkaAddress): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
 /** A broker in the metadata. A 'draining' broker gets no new replicas. A 'removed' one is kept only as a record. */
 export interface Member extends BrokerInfo {
   readonly membership: 'active' | 'draining' | 'removed'

@@ -2,13 +2,15 @@ import { Gateway, type GatewaySettings } from '../api/http/gateway.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../api/http/options.ts'
 import type { KafkaGateway } from '../api/kafka/gateway.ts'
 import type { Ports } from '../api/service/ports.ts'
-import type { KafkaAddress } from '../base/topic.ts'
+import type { Traffic } from '../base/observability/traffic.ts'
+import { hostAndPort, type KafkaAddress } from '../base/topic.ts'
 import { VERSION } from '../base/version.ts'
 import type { BrokerConfig } from './config/config.ts'
 import { connectionsInMemory, connectionsWithin, openFilesMax } from './config/open-files.ts'
 import { parseAddress } from './config/values.ts'
 
-type Parts = Pick<GatewaySettings, 'dev' | 'machine' | 'metrics' | 'stages' | 'traffic' | 'log'> & {
+type Parts = Pick<GatewaySettings, 'dev' | 'machine' | 'metrics' | 'stages' | 'log'> & {
+  readonly traffic: Traffic
   readonly tls: GatewaySettings['tls']
 }
 
@@ -80,6 +82,7 @@ export class Gateways {
       isOnlyAddress: kafka.onlyAddress,
       partitions: kafka.partitions,
       tls: this.#parts.tls,
+      traffic: this.#parts.traffic,
       log: this.#parts.log,
     })
     this.kafkaPort = await this.#kafka.listen({ host: address.host, port: kafka.port })
@@ -91,9 +94,4 @@ export class Gateways {
       this.http.close({ drainMs: DRAIN_MS, writesMs: WRITES_MS }),
     ])
   }
-}
-
-/** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
-export function hostAndPort({ host, port }: KafkaAddress): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }

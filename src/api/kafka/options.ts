@@ -1,5 +1,6 @@
 import type { ListenerTls } from '../../base/listener/tls-front.ts'
 import type { Logger } from '../../base/observability/logger.ts'
+import { Traffic } from '../../base/observability/traffic.ts'
 import type { KafkaAddress } from '../../base/topic.ts'
 
 export const DEFAULT_KAFKA_OPTIONS = {
@@ -7,6 +8,7 @@ export const DEFAULT_KAFKA_OPTIONS = {
   isOnlyAddress: false,
   /** For a topic that a Kafka client creates without naming a number. */
   partitions: 1,
+  traffic: new Traffic() as Pick<Traffic, 'kafkaRequested' | 'failed'>,
   tls: undefined as ListenerTls | undefined,
   /** A connection that moves no bytes and waits for no response is closed after this time, as in Kafka. */
   idleMs: 600_000,

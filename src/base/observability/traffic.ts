@@ -19,6 +19,7 @@ export class Traffic {
   readonly #topics = new Map<string, TopicCounts>()
   readonly #requests = new Map<string, Map<number, number>>()
   readonly #errors = new Map<string, number>()
+  readonly #kafkaRequests = new Map<string, number>()
 
   stored(topic: string, records: number, bytes: number): void {
     const counts = this.#countsOf(topic)
@@ -37,6 +38,11 @@ export class Traffic {
     let counts = this.#requests.get(operation)
     if (counts === undefined) this.#requests.set(operation, (counts = new Map()))
     counts.set(status, (counts.get(status) ?? 0) + 1)
+  }
+
+  /** `api` is Kafka's name for it. */
+  kafkaRequested(api: string): void {
+    this.#kafkaRequests.set(api, (this.#kafkaRequests.get(api) ?? 0) + 1)
   }
 
   failed(code: string): void {
@@ -64,6 +70,9 @@ export class Traffic {
       ),
     )
     counter('fast_path_requests_total', 'Produce requests that took the fast path.', () => this.fastPathCount)
+    labelled('kafka_requests_total', 'Requests of Kafka clients.', ['api'], async () =>
+      Array.from(this.#kafkaRequests, ([api, count]): Sample => [[api], count]),
+    )
     labelled('errors_total', 'Errors in responses, streams and WebSocket frames.', ['code'], async () =>
       errorCodes.map((code) => [[code], this.#errors.get(code) ?? 0]),
     )

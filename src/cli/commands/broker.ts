@@ -49,9 +49,11 @@ export function addBroker(program: Command, output: Output): void {
 async function list(options: ClientOptions, output: Output): Promise<void> {
   const { items } = await dataOf(options.cluster.api.GET('/v1/brokers'))
   if (options.json === true) return output.line(JSON.stringify(items))
+  const hasKafka = items.some(({ kafka }) => kafka !== undefined)
   const rows = items.map((broker) => [
     broker.id,
     broker.url,
+    ...(hasKafka ? [broker.kafka ?? ''] : []),
     broker.state,
     broker.membership,
     broker.failureDomain,
@@ -60,7 +62,18 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
     broker.diskFreeBytes === undefined ? '' : bytesText(broker.diskFreeBytes),
     broker.lag === undefined ? '' : String(broker.lag.slots),
   ])
-  const header = ['broker', 'url', 'state', 'membership', 'domain', 'leads', 'replicas', 'free', 'lag']
+  const header = [
+    'broker',
+    'url',
+    ...(hasKafka ? ['kafka'] : []),
+    'state',
+    'membership',
+    'domain',
+    'leads',
+    'replicas',
+    'free',
+    'lag',
+  ]
   output.line(table(header, rows))
 }
 

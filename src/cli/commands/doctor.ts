@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { PROCESS_ID_STEP } from '../../base/ids.ts'
 import { loadConfig, type BrokerConfig } from '../../broker/config/config.ts'
-import { internalNetwork } from '../../broker/config/network-rules.ts'
+import { internalNetwork, listenersOf } from '../../broker/config/network-rules.ts'
 import { planProcesses, processConfig } from '../../broker/config/processes.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import type { ClientCredentials } from '../client/credentials.ts'
@@ -131,8 +131,9 @@ async function examineMachine(
   for (let index = 0; index < count; index++) {
     const own = processConfig(config, index, count)
     const owner = count === 1 ? broker : broker && String(own.brokerId)
-    if (count > 1) ports.push(await checkPort({ name: 'public.port', ...own.public }, owner))
-    ports.push(await checkPort({ name: 'internal.port', ...own.internal }, owner))
+    for (const { name, ...address } of listenersOf(own))
+      if (count > 1 || name !== 'public')
+        ports.push(await checkPort({ name: `${name}.port`, ...address }, owner))
   }
   return [
     ...(await checkFolder(config.dataFolder, named)),

@@ -27,7 +27,7 @@ test('the commands that administer a cluster', async (t) => {
     assert.deepEqual(Object.keys(overview), ['id', 'name', 'controller', 'featureLevel', 'brokers'])
     await prints(
       'broker list',
-      new RegExp(`^4 +${lastUrl} +alive +active +broker-4 +0 +0 +[\\d.]+ \\w+`, 'm'),
+      new RegExp(`^4 +${lastUrl} +(?:127.0.0.1:\\d+ +)?alive +active +broker-4 +0 +0 +[\\d.]+ \\w+`, 'm'),
     )
     assert.deepEqual(pluck(JSON.parse(await run('broker list --json')) as { id: string }[], 'id'), [
       '1',

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
 import { IMPACTS, type BrokerStatus } from '../../../base/status.ts'
+import { hostAndPort } from '../../../base/topic.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { BrokerStats } from '../../../services/insight/port/statistics.ts'
@@ -243,6 +244,7 @@ function brokerJson(broker: BrokerStatus, stats: Partial<BrokerStats> = {}): z.i
   return {
     id: String(broker.id),
     url: broker.publicUrl,
+    kafka: broker.kafka && hostAndPort(broker.kafka),
     state: broker.state,
     membership: broker.membership === 'active' ? 'active' : 'draining',
     version: broker.version,

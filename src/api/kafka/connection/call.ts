@@ -1,5 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
-import { auditError } from '../../service/audit.ts'
+import { auditError, type AuditSubject } from '../../service/audit.ts'
 import { ClientGone, type Caller } from '../../service/caller.ts'
 import type { KafkaApi, KafkaCall, KafkaClient } from '../handler.ts'
 import type { KafkaOptions } from '../options.ts'
@@ -38,16 +38,17 @@ export class RunningCall implements KafkaCall {
     error,
     { scope = this.#api.scope, subject } = {},
   ): KafkaFailure => {
-    const isExpected =
-      error instanceof SynodError || error instanceof KafkaError || error instanceof ClientGone
-    if (subject?.changes !== undefined || this.#errorCount++ < REPORTED_ERRORS_MAX) {
-      auditError(this.caller, error, subject)
-      if (!isExpected && error !== this.signal.reason)
-        this.options.log.error(
-          { error, api: this.#api.name, version: this.version },
-          'A Kafka request failed',
-        )
-    }
+    if (subject?.changes !== undefined || this.#errorCount++ < REPORTED_ERRORS_MAX)
+      this.#report(error, subject)
     return kafkaFailureOf(error, scope)
+  }
+
+  #report(error: unknown, subject: AuditSubject | undefined): void {
+    const { traffic, log } = this.options
+    auditError(this.caller, error, subject)
+    if (error instanceof SynodError) return traffic.failed(error.code)
+    if (error instanceof KafkaError || error instanceof ClientGone) return
+    traffic.failed('internal')
+    log.error({ error, api: this.#api.name, version: this.version }, 'A Kafka request failed')
   }
 }

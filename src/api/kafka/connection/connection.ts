@@ -215,6 +215,7 @@ export class KafkaConnection implements KafkaClient {
     this.#runningBytes += frame.length
     if (request === undefined) return this.#finish(running, this.#newerApiVersions(head))
     caller.operationId = api.name
+    this.#parts.options.traffic.kafkaRequested(api.name)
     caller.meter.pay('requestsPerSecond', 1)
     const call = new RunningCall(this.#callParts, api, head, frame.length)
     this.#respond(api, request, call, refusal)
