@@ -5184,6 +5184,9 @@ components:
         url:
           type: string
           description: The broker’s URL for clients.
+        kafka:
+          type: string
+          description: The `host:port` for Kafka clients, if the broker serves them.
         state:
           type: string
           enum:

@@ -2171,6 +2171,9 @@ type Broker struct {
 	// Id The broker’s id.
 	Id string `json:"id"`
 
+	// Kafka The `host:port` for Kafka clients, if the broker serves them.
+	Kafka *string `json:"kafka,omitempty"`
+
 	// Lag The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there are no such replicas.
 	Lag *struct {
 		// Ms In milliseconds.
@@ -2575,7 +2578,7 @@ type GroupInfo struct {
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode GroupMode `json:"mode"`
 
-	// Name The name of a consumer group.
+	// Name The name of a consumer group, with at most 255 bytes.
 	Name string `json:"name"`
 
 	// Paused A paused group delivers no records. Workers can still settle the ones they have.
@@ -2628,10 +2631,10 @@ type GroupMember struct {
 	// HeardMs The time since the member’s lease was last renewed.
 	HeardMs int64 `json:"heardMs"`
 
-	// Leased Records that the member had received but not acknowledged, `heardMs` ago.
+	// Leased Records that the member had received but not acknowledged, `heardMs` ago. Kafka’s consumers report none.
 	Leased int64 `json:"leased"`
 
-	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+	// Member The name of a member, or the member id of a Kafka consumer.
 	Member string `json:"member"`
 
 	// Partitions Empty for a standby member.
@@ -2779,7 +2782,7 @@ type GroupStatus struct {
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode GroupMode `json:"mode"`
 
-	// Name The name of a consumer group.
+	// Name The name of a consumer group, with at most 255 bytes.
 	Name string `json:"name"`
 
 	// Open Records that count towards `openMax`: leased, waiting or parked.
@@ -2844,7 +2847,7 @@ type GroupSummary struct {
 	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
 	Mode GroupMode `json:"mode"`
 
-	// Name The name of a consumer group.
+	// Name The name of a consumer group, with at most 255 bytes.
 	Name string `json:"name"`
 
 	// Parked Records that have used up their attempts, or that were parked on purpose.
@@ -4427,7 +4430,7 @@ type TransactionSettlement struct {
 	// Fence Grows whenever a partition of an ordered group changes hands.
 	Fence *int64 `json:"fence,omitempty"`
 
-	// Group The name of a consumer group.
+	// Group The name of a consumer group, with at most 255 bytes.
 	Group string `json:"group"`
 
 	// Rest Instead of `done`: all records of the delivery that are not settled yet.
@@ -4587,7 +4590,7 @@ type FilterQuery = string
 // FromQuery The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N matching records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 type FromQuery = string
 
-// GroupPath The name of a consumer group.
+// GroupPath The name of a consumer group, with at most 255 bytes.
 type GroupPath = string
 
 // IdempotencyKeyHeader Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.

@@ -4590,6 +4590,8 @@ export interface components {
             id: string;
             /** @description The broker’s URL for clients. */
             url: string;
+            /** @description The `host:port` for Kafka clients, if the broker serves them. */
+            kafka?: string;
             /**
              * @description `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
              * @enum {string}
