@@ -12,6 +12,7 @@ const PROGRAMS = {
     compaction: ['test/sim/compaction/main', 'the same with a partition that is compacted and erased'],
     keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
     registers: ['test/sim/registers/main', 'the same with latest values and conditional writes'],
+    transactions: ['test/sim/transactions/main', 'the same with workers that copy an input exactly once'],
   },
   stress: {
     chaos: [

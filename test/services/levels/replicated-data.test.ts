@@ -12,6 +12,7 @@ import { ROW_FIELDS } from '../../../src/services/groups/machine/rows.ts'
 import { GROUP_SETTINGS } from '../../../src/services/groups/port/settings.ts'
 import { COMMANDS } from '../../../src/services/metadata/machine/commands.ts'
 import { TRANSACTION_COMMANDS } from '../../../src/services/transactions/machine/commands.ts'
+import { ID_FIELDS } from '../../../src/services/transactions/machine/id-table.ts'
 
 const LISTS = 'test/services/levels'
 /** Brokers that claim these levels exist, so their lists can never change. That of level 2 includes level 1. */
@@ -50,6 +51,7 @@ function replicatedData(): string[] {
     ...Object.entries(TRANSACTION_COMMANDS).flatMap(([kind, fields]) =>
       ['kind', ...Object.keys(fields)].map((field) => `transaction ${kind}.${field}`),
     ),
+    `transaction row ${ID_FIELDS.length}`,
     ...settingsOf('topic', TOPIC_SETTINGS),
     ...settingsOf('group', GROUP_SETTINGS),
   ]

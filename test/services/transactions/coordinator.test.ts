@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { createMetrics } from '../../../src/base/observability/metrics.ts'
+import { notLeader } from '../../../src/replication/errors.ts'
+import type { TestBroker } from '../../support/test-broker.ts'
 import { HOLDER, transactionScene } from './scene.ts'
 
 test('the topic of transactions is created by the first one, and not by a question', async (t) => {
@@ -17,3 +20,79 @@ test('the topic of transactions is created by the first one, and not by a questi
   for (const id of ids) await init(id)
   assert.deepEqual((await list()).sort(), ids)
 })
+
+test('a new coordinator finishes a commit whose markers were stuck, and nobody begins meanwhile', async (t) => {
+  const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
+  const producer = await init('a')
+  const transaction = await cluster.finish(port().enlist(producer, participants))
+  for (const partition of [0, 1]) await write(transaction, 'a', partition)
+  const stuck = cluster.brokers.map((broker) =>
+    t.mock.method(broker.partition(topic.partitions[1]!.group)!, 'applyMarker', () =>
+      Promise.reject(notLeader(undefined)),
+    ),
+  )
+  const next = {
+    ...producer,
+    ...(await cluster.finish(port().end(producer, { isCommit: true, serial: undefined }))),
+  }
+  assert.deepEqual([await read(0), await read(1)], [['a'], []])
+  await cluster.refused(port().enlist(next, participants), 'transaction-busy')
+
+  const former = coordinatorOf(producer)
+  await cluster.kill(former)
+  for (const { mock } of stuck) mock.restore()
+  const [at] = cluster.others(former)
+  await cluster.finish(port(at).enlist(next, participants))
+  assert.deepEqual(await read(1, at), ['a'])
+})
+
+test('a timeout goes on at the next coordinator, and the metrics count it', async (t) => {
+  const { cluster, topic, port, participants, init, write, read, coordinatorOf } = await transactionScene(t)
+  const producer = await init('a', 12_000)
+  await write(await cluster.finish(port().enlist(producer, participants)), 'lost')
+  await cluster.finish(cluster.append(1, topic, 'behind'))
+  await cluster.pass(11_000)
+  assert.deepEqual(await read(), [], 'inquiries leave it alone')
+  const former = coordinatorOf(producer)
+  assert.equal((await metricsOf(cluster.broker(former))).get('synod_transactions_open'), 1)
+  await cluster.kill(former)
+  await cluster.pass(5_000)
+  assert.deepEqual(await read(0, cluster.others(former)[0]), ['behind'])
+  const metrics = await metricsOf(cluster.broker(coordinatorOf(producer)))
+  assert.equal(metrics.get('synod_transactions_total{outcome="timed-out"}'), 1)
+  assert.equal(metrics.get('synod_transactions_open'), 0)
+})
+
+test('an inquiry aborts a write that no coordinator knows, also after a restart', async (t) => {
+  const { cluster, topic, init, write, read } = await transactionScene(t, { size: 1 })
+  await write({ producerId: (await init('a')).producerId, serial: 9 }, 'stray')
+  await cluster.finish(cluster.append(1, topic, 'behind'))
+  await cluster.kill(1)
+  await cluster.open(1)
+  await cluster.allReady()
+  assert.deepEqual(await read(), [])
+  await cluster.pass(10_500)
+  assert.deepEqual(await read(), ['behind'])
+  assert.equal((await metricsOf(cluster.broker(1))).get('synod_transaction_strays_total'), 1)
+})
+
+test('a transaction ends although one of its topics was deleted', async (t) => {
+  const { cluster, port, participants, init, write, read } = await transactionScene(t, { size: 1 })
+  const doomed = await cluster.topic('doomed')
+  const producer = await init('a')
+  await write(
+    await cluster.finish(port().enlist(producer, [...participants, doomed.partitions[0]!.group])),
+    'a',
+  )
+  await cluster.finish(cluster.services(1).directory.delete('doomed', undefined))
+  await cluster.finish(port().end(producer, { isCommit: true, serial: undefined }))
+  assert.deepEqual(await read(), ['a'])
+  assert.equal((await cluster.finish(port().describe('a', HOLDER)))?.state, 'committed')
+})
+
+async function metricsOf({ composition }: TestBroker): Promise<Map<string, number>> {
+  const metrics = createMetrics()
+  for (const service of composition.services.running) service.describeMetrics?.(metrics)
+  const lines = (await metrics.render()).split('\n').map((line) => line.split(' '))
+  return new Map(lines.map(([name, value]) => [name!, Number(value)]))
+}

@@ -42,6 +42,7 @@ type BrokerRule =
   | 'revocation'
   | 'compaction'
   | 'register'
+  | 'transaction'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */
 export const GROUP_RULES = [

@@ -55,7 +55,12 @@ export function testDeterminism(simulate: Simulate, seedCount = 5): void {
 }
 
 /** Any change to the code changes which seeds catch a mutant, so `seedsMax` must be far above the usual need. */
-export function testMutants(simulate: Simulate, mutants: readonly SharedMutant[], seedsMax: number): void {
+export function testMutants(
+  simulate: Simulate,
+  mutants: readonly SharedMutant[],
+  seedsMax: number,
+  cleanCount = 20,
+): void {
   for (const mutant of mutants) {
     test(`catches ${mutant.name}: ${mutant.about}`, LONG, async (t) => {
       for (const seed of seedsFrom(1, seedsMax)) {
@@ -68,6 +73,6 @@ export function testMutants(simulate: Simulate, mutants: readonly SharedMutant[]
     })
   }
   test('the first seeds pass after the mutants are removed', LONG, () =>
-    assertPasses(simulate, seedsFrom(1, 20)),
+    assertPasses(simulate, seedsFrom(1, cleanCount)),
   )
 }

@@ -39,6 +39,13 @@ export interface IdState extends ProducerEpoch {
   readonly receipts?: string | undefined
 }
 
+/** The stored fields, also the nested ones. Their order is fixed, so that equal states give equal rows on all replicas. */
+// oxfmt-ignore
+export const ID_FIELDS = Object.keys({
+  id: 0, owner: 0, request: 0, timeoutMs: 0, usedAtMs: 0, producerId: 0, epoch: 0, serial: 0, unfinished: 0, participants: 0,
+  startedAtMs: 0, deadline: 0, isCommit: 0, last: 0, by: 0, previous: 0, fingerprint: 0, receipts: 0,
+} satisfies Record<keyof IdState | keyof Unfinished | keyof NonNullable<IdState['last']>, 0>)
+
 export function isSingle({ id }: Pick<IdState, 'id'>): boolean {
   return id.startsWith(ID_PREFIX.single)
 }
@@ -79,7 +86,7 @@ export class IdTable extends Table<string, IdState> {
     super({
       tag,
       keyBytes: (id) => Buffer.from(id),
-      encode: (state) => Buffer.from(JSON.stringify(state)),
+      encode: (state) => Buffer.from(JSON.stringify(state, ID_FIELDS)),
       decode({ value }) {
         const state = JSON.parse(asBuffer(value!).toString()) as IdState
         return [state.id, state]

@@ -158,7 +158,8 @@ export function whyNotIdle(context: BrokersContext): string | undefined {
     for (const { group, paxos } of voting)
       if (paxos.deadlineMs !== undefined || paxos.memoryBytes > 0)
         return `g${group} broker ${broker.id}: ${paxos.role}, tick at ${paxos.deadlineMs}, ${paxos.memoryBytes} bytes`
-    const spare = changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0
+    const sweeps = process.composition.node.metadata.topic('_synod.transactions') === undefined ? 0 : 1
+    const spare = sweeps + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
     if (process.clock.timerCount > TIMERS_MAX + spare)
       return `broker ${broker.id} has ${process.clock.timerCount} timers`
     if (process.store.isSyncing) return `broker ${broker.id} writes`

@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { IncompatibleVersionError } from '../../../src/base/feature-level.ts'
+import { groupId } from '../../../src/base/ids.ts'
+import { ENTRY_KIND } from '../../../src/replication/replica/state-machine.ts'
+import { stampEntry, writeCommands } from '../../../src/replication/shards/command-entries.ts'
+import type {
+  Granted,
+  TransactionCommand,
+  Verdict,
+} from '../../../src/services/transactions/machine/commands.ts'
+import type { Owner } from '../../../src/services/transactions/machine/room.ts'
+import {
+  EPOCH_MAX,
+  TransactionMachine,
+} from '../../../src/services/transactions/machine/transaction-machine.ts'
+import {
+  TRANSACTION_LIMITS,
+  type ProducerEpoch,
+} from '../../../src/services/transactions/port/transactions.ts'
+
+const OWNER: Owner = ['key', 'ada']
+const participants = [groupId(5)]
+const MINUTE = 60_000
+
+class TestShard {
+  machine = new TransactionMachine()
+  nowMs = 0
+  #freshId = 0
+
+  apply(...commands: readonly TransactionCommand[]): Verdict {
+    const body = writeCommands(commands)
+    stampEntry(body, this.nowMs, 1_700_000_000_000 + this.nowMs)
+    return this.machine.apply({ kind: ENTRY_KIND.DATA, body }).results.at(-1)!
+  }
+
+  fresh(id: string) {
+    return { id, freshId: ++this.#freshId }
+  }
+
+  init(id = 'ka', previous?: ProducerEpoch, owner = OWNER): Verdict {
+    return this.apply({ kind: 'init', ...this.fresh(id), owner, timeoutMs: 1_000, previous })
+  }
+
+  enlist({ producerId, epoch }: ProducerEpoch, wanted = participants, id = 'ka'): Verdict {
+    return this.apply({ kind: 'enlist', id, producerId, epoch, participants: wanted })
+  }
+
+  /** Under protocol 2. */
+  end({ producerId, epoch }: ProducerEpoch, isCommit: boolean): Verdict {
+    return this.apply({ kind: 'end', ...this.fresh('ka'), producerId, epoch, isCommit })
+  }
+
+  pass(ms: number): void {
+    this.nowMs += ms
+    this.apply({ kind: 'tick' })
+  }
+
+  finishAll(): void {
+    this.apply(...Array.from(this.machine.unfinished.keys(), (serial) => ({ kind: 'done', serial }) as const))
+  }
+
+  /** Replaces the machine with one that is restored from its rows. */
+  restore(edit = (row: string) => row): void {
+    const rows = Array.from(this.machine.allRows(), ({ key, value }) => ({
+      key,
+      value: Buffer.from(edit(Buffer.from(value!).toString('latin1')), 'latin1'),
+    }))
+    this.machine = new TransactionMachine()
+    this.machine.restore(rows)
+  }
+}
+
+function accepted(verdict: Verdict): Granted {
+  assert.equal(typeof verdict, 'object', JSON.stringify(verdict))
+  return verdict as Granted
+}
+
+function atLastEpoch() {
+  const shard = new TestShard()
+  const { producerId } = accepted(shard.init())
+  shard.restore((row) => row.replace('"epoch":0', `"epoch":${EPOCH_MAX}`))
+  const last = accepted(shard.enlist({ producerId, epoch: EPOCH_MAX }))
+  return { shard, last }
+}
+
+test('a commit at the last epoch draws a new producer id, marks the old one, and can be repeated', () => {
+  const { shard, last } = atLastEpoch()
+  const next = accepted(shard.end(last, true))
+  assert.deepEqual([next.epoch, next.producerId === last.producerId], [0, false])
+  assert.ok(shard.machine.holds(last))
+  assert.equal(shard.enlist(next), 'busy')
+  shard.finishAll()
+  shard.restore()
+  assert.deepEqual(shard.end(last, true), next)
+  assert.equal(shard.end(last, false), 'not-open')
+  assert.equal(shard.enlist(last), 'fenced')
+  assert.equal(accepted(shard.enlist(next)).serial, last.serial + 1)
+})
+
+test('after a timeout at the last epoch, no epoch of that producer id works, and its producer gets a new one', () => {
+  const { shard, last } = atLastEpoch()
+  shard.pass(1_000)
+  shard.finishAll()
+  assert.equal(shard.enlist({ ...last, epoch: EPOCH_MAX + 1 }), 'fenced')
+  assert.equal(accepted(shard.init('ka', last)).epoch, 0)
+})
+
+test('a repeated init fences nobody, whether the router or the producer repeats it', () => {
+  const shard = new TestShard()
+  const command = { kind: 'init', ...shard.fresh('ka'), owner: OWNER, timeoutMs: 1_000 } as const
+  const first = accepted(shard.apply(command))
+  assert.deepEqual(shard.apply(command), first)
+  const second = accepted(shard.init('ka', first))
+  const open = accepted(shard.enlist(second))
+  assert.deepEqual(shard.init('ka', first), open)
+  assert.equal(accepted(shard.end(open, true)).epoch, 2)
+})
+
+test('an id is forgotten after 7 idle days, and the receipts of a key after 10 minutes', () => {
+  const shard = new TestShard()
+  const producer = accepted(shard.init())
+  const begin = (fingerprint: string) =>
+    shard.apply({ kind: 'begin', ...shard.fresh('sa'), owner: OWNER, participants, fingerprint })
+  shard.apply({ kind: 'end', ...shard.fresh('sa'), ...accepted(begin('one')), isCommit: true, receipts: '7' })
+  shard.finishAll()
+  shard.restore()
+  shard.pass(10 * MINUTE - 1)
+  assert.equal(accepted(begin('one')).receipts, '7')
+  assert.equal(begin('other'), 'key-reused')
+  shard.pass(1)
+  assert.equal(shard.machine.idCount, 1)
+  shard.pass(TRANSACTION_LIMITS.idleIdMs - 10 * MINUTE)
+  assert.equal(shard.enlist(producer), 'unknown-producer')
+})
+
+test('a transaction without a key leaves no row', () => {
+  const shard = new TestShard()
+  const begun = accepted(shard.apply({ kind: 'begin', ...shard.fresh('sa'), owner: OWNER, participants }))
+  shard.apply({ kind: 'end', ...shard.fresh('sa'), ...begun, isCommit: true })
+  shard.finishAll()
+  assert.equal(shard.machine.idCount, 0)
+})
+
+test('a caller that fills its room leaves some for the others, and then loses only its own idle ids', () => {
+  const shard = new TestShard()
+  const longId = (number: number) => `k${number}`.padEnd(TRANSACTION_LIMITS.idBytes)
+  const neighbour = accepted(shard.init('ka', undefined, ['key', 'bob']))
+  shard.pass(1)
+  let count = 0
+  while (shard.init(longId(count)) !== 'no-room') count++
+  assert.ok(count > 10_000 && count < 11_000, String(count))
+  accepted(shard.init(longId(-1), undefined, ['key', 'bob']))
+  accepted(shard.init(longId(-2), undefined, ['other key', '']))
+  shard.restore()
+  assert.equal(shard.init(longId(count)), 'no-room')
+  shard.pass(10 * MINUTE)
+  accepted(shard.init(longId(count)))
+  assert.equal(shard.machine.get(longId(0)), undefined)
+  assert.ok(shard.machine.idCount > count - 5)
+  accepted(shard.enlist(neighbour))
+})
+
+test('a transaction has at most 5,000 participants', () => {
+  const shard = new TestShard()
+  const producer = accepted(shard.init())
+  const many = Array.from({ length: TRANSACTION_LIMITS.participants }, (_, index) => groupId(index + 1))
+  accepted(shard.enlist(producer, [...many, ...many]))
+  assert.equal(shard.enlist(producer, [groupId(9_000)]), 'too-many-participants')
+})
+
+test('after an unsafe recovery, serials exceed all that the lost entries can have given out', () => {
+  const shard = new TestShard()
+  const producer = accepted(shard.init())
+  shard.apply({ kind: 'recover' })
+  assert.ok(accepted(shard.enlist(producer)).serial > 2 ** 50)
+})
+
+test('a command of a newer version stops the broker', () => {
+  assert.throws(() => new TestShard().apply({ kind: 'prepare' } as never), IncompatibleVersionError)
+})
