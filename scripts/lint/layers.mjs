@@ -35,7 +35,7 @@ export const ORDER = {
     'audit.ts',
     ['gate.ts', 'topics.ts'],
     ['produce', 'read', 'administration.ts'],
-    ['groups', 'keys'],
+    ['groups', 'keys', 'transactions'],
   ],
   'src/api/http': [
     ['options.ts', 'problem.ts'],

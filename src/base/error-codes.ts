@@ -437,8 +437,8 @@ export const ERRORS = {
   'too-many-transactions': temporary({
     title: 'There are too many transactions',
     cause:
-      'The caller has used up its share of the room for transactional ids and idempotency keys, or a partition ' +
-      'takes part in 5,000 open transactions.',
+      'The caller has used up its share of the room for open transactions, transactional ids and idempotency ' +
+      'keys. Or a partition has too many aborted transactions that it has not cleaned up yet.',
     hint: 'Retry later. Put more records into each transaction, and reuse transactional ids.',
   }),
   'delivery-lost': permanent({

@@ -176,8 +176,7 @@ function rowOf(name: string, { voters, broker, copy }: RecoveredCopy, atRisk: st
   ]
 }
 
-function recordsAtRisk({ nextOffset }: RecoveredCopy): string {
-  return nextOffset === undefined
-    ? 'the latest changes of consumer groups'
-    : `records from offset ${nextOffset} on`
+function recordsAtRisk({ topic, nextOffset }: RecoveredCopy & { readonly topic: string }): string {
+  if (nextOffset !== undefined) return `records from offset ${nextOffset} on`
+  return `the latest changes of ${topic === '_synod.transactions' ? 'transactions' : 'consumer groups'}`
 }

@@ -18,7 +18,7 @@ const REFUSAL_TEXTS: Record<RefusalCause, readonly [code: ErrorCode, detail: str
   'key-reused': ['idempotency-key-reused', 'Another transaction was sent with this idempotency key.'],
   'no-room': [
     'too-many-transactions',
-    'The caller has used up its share of the room for transactional ids and idempotency keys.',
+    'The caller has used up its share of the room for open transactions, transactional ids and idempotency keys.',
   ],
   'too-many-participants': [
     'invalid-parameter',

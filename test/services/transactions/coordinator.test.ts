@@ -91,7 +91,7 @@ test('a transaction ends although one of its topics was deleted', async (t) => {
 })
 
 async function metricsOf({ composition }: TestBroker): Promise<Map<string, number>> {
-  const metrics = createMetrics()
+  const metrics = createMetrics({ withProcess: false })
   for (const service of composition.services.running) service.describeMetrics?.(metrics)
   const lines = (await metrics.render()).split('\n').map((line) => line.split(' '))
   return new Map(lines.map(([name, value]) => [name!, Number(value)]))

@@ -9,6 +9,8 @@ import type {
   TransactionCommand,
   Verdict,
 } from '../../../src/services/transactions/machine/commands.ts'
+import { OPEN_TRANSACTIONS_MAX } from '../../../src/services/log/port/participation.ts'
+import { TRANSACTION_SHARDS } from '../../../src/services/transactions/transaction-router.ts'
 import type { Owner } from '../../../src/services/transactions/machine/room.ts'
 import {
   EPOCH_MAX,
@@ -159,6 +161,21 @@ test('a caller that fills its room leaves some for the others, and then loses on
   assert.equal(shard.machine.get(longId(0)), undefined)
   assert.ok(shard.machine.idCount > count - 5)
   accepted(shard.enlist(neighbour))
+})
+
+test('all callers together cannot open as many transactions as a participant accepts', () => {
+  const shard = new TestShard()
+  const openAll = (owner: Owner) => {
+    const before = shard.machine.unfinished.size
+    while (
+      shard.apply({ kind: 'begin', ...shard.fresh(`s${shard.machine.idCount}`), owner, participants }) !==
+      'no-room'
+    );
+    return shard.machine.unfinished.size - before
+  }
+  const [first, second] = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((key) => openAll([key, '']))
+  assert.ok(first! > 500 && second! > 100, `${first} and ${second}`)
+  assert.ok(shard.machine.unfinished.size * TRANSACTION_SHARDS < OPEN_TRANSACTIONS_MAX)
 })
 
 test('a transaction has at most 5,000 participants', () => {

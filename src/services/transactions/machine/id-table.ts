@@ -59,12 +59,15 @@ export function isEnding(state: IdState): boolean {
 }
 
 const STATE_BYTES = 400
+/** Far above its memory. It keeps the open transactions of all shards below `OPEN_TRANSACTIONS_MAX`, which is not shared fairly. */
+const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
-/** An estimate of its memory. */
+/** What it takes of its owner's room. */
 export function stateBytes({ id, owner, unfinished, receipts = '' }: IdState): number {
-  const participantBytes = PARTICIPANT_BYTES * (unfinished?.participants.length ?? 0)
-  return STATE_BYTES + id.length + owner[0].length + owner[1].length + participantBytes + receipts.length
+  const openBytes =
+    unfinished === undefined ? 0 : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length
+  return STATE_BYTES + id.length + owner[0].length + owner[1].length + openBytes + receipts.length
 }
 
 /** Equal times are ordered by id, so that a restored replica picks the same ids as the others. */
