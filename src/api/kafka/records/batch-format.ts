@@ -24,7 +24,7 @@ export const BATCH_MAGIC = 2
 
 export const BATCH_ATTRIBUTE = { codec: 7, appendTime: 8, transactional: 16, control: 32 } as const
 
-/** An optional package. It uses the processor's instruction, and is about ten times as fast as the table. */
+/** An optional package. It uses the processor's instruction, which no JavaScript can. */
 const native = await import('@node-rs/crc32').then(
   (library) => library.default,
   () => undefined,

@@ -1,3 +1,4 @@
+import { hasCode, type SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { kafkaIdempotency } from '../../../services/log/port/record.ts'
 import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-producer.ts'
@@ -13,6 +14,7 @@ import { findPartitions, partitionTurn } from './named-partitions.ts'
 const TOPIC_IDS_FROM = 13
 /** Every write waits for a majority. With 0, only the client does not. */
 const ACKS = [0, 1, -1]
+const RECORD_ERRORS_MAX = 1_000
 
 type PartitionOutcome = KafkaFailure | { readonly baseOffset: number; readonly logAppendTimeMs: number }
 
@@ -62,7 +64,7 @@ async function startAll(write: Write): Promise<(PartitionOutcome | Promise<Parti
         failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome,
       )
     } catch (error) {
-      started.push(call.failure(error))
+      started.push(hasCode(error, 'key-required') ? keylessRecords(call, error) : call.failure(error))
       await partitionTurn(call)
     }
   }
@@ -110,6 +112,16 @@ async function start(
       transactions?.appendFailure ?? call.failure,
     )
   return { outcome }
+}
+
+/** Names the records that spoil the batch (KIP-467). The service's hint is for HTTP. */
+function keylessRecords(call: KafkaCall, error: SynodError) {
+  const indexes = (error.facts['indexes'] as number[]).slice(0, RECORD_ERRORS_MAX)
+  return {
+    ...call.failure(error),
+    errorMessage: 'The topic is compacted, so each record needs a key.',
+    recordErrors: indexes.map((batchIndex) => ({ batchIndex })),
+  }
 }
 
 function respond(

@@ -139,15 +139,17 @@ async function unpackInTurn(request: BatchRequest, batch: PackedBatch): Promise<
   return service.queues.decompressions.run(meter.holder, unpack)
 }
 
-/** Like `checkRecord`. Errors: 'record-too-large', 'key-required'. */
+/** Like `checkRecord`. Errors: 'record-too-large', 'key-required' {indexes}. */
 function checkSpans(topic: Topic, { bytes, fields }: RecordSpans): void {
   const bytesMax = topic.config.recordBytesMax
   const needsKeys = isCompacted(topic.config)
   if (bytes.length <= bytesMax && !needsKeys) return
+  const indexes: number[] = []
   for (let at = 0, index = 0; at < fields.length; at = nextSpan(fields, at), index++) {
     if (spanBytes(fields, at) > bytesMax) throw recordTooLarge(spanBytes(fields, at), bytesMax, index)
-    if (needsKeys && fields[at + SPAN.keyLength] === ABSENT) throw keyRequired(topic, index)
+    if (needsKeys && fields[at + SPAN.keyLength] === ABSENT) indexes.push(index)
   }
+  if (indexes.length > 0) throw keyRequired(topic, indexes[0], { indexes })
 }
 
 function appendSpans(caller: Caller, request: AppendRequest): Promise<AppendReceipt> {

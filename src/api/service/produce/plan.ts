@@ -1,4 +1,4 @@
-import { SynodError } from '../../../base/errors.ts'
+import { SynodError, type ErrorFacts } from '../../../base/errors.ts'
 import { hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import {
@@ -188,13 +188,14 @@ export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, in
   if (draft.key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
 }
 
-export function keyRequired({ name }: Topic, index: number | undefined): SynodError {
+export function keyRequired({ name }: Topic, index: number | undefined, facts: ErrorFacts = {}): SynodError {
   const pointer = index === undefined ? '' : ` /records/${index}`
   return new SynodError(
     'key-required',
     `The record${pointer} has no key, but topic '${name}' is compacted.`,
     {
       hint: 'A compacted topic keeps the latest record of each key. Add ?key=… to the URL, or "key" to each record of a batch.',
+      facts,
     },
   )
 }

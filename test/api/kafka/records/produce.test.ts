@@ -198,9 +198,10 @@ test('max.message.bytes applies to a batch as it was sent, and recordBytesMax to
 test('a compacted topic needs keys, and with keyPlacement free it takes any key in any partition', async () => {
   const free = await cluster.topic('changelog', 2, { cleanup: 'compact', keyPlacement: 'free' })
   const checked = await cluster.topic('table', 2, { cleanup: 'compact' })
-  assert.equal(
-    (await produceTo(client, free, recordBatch([{ key: 'k' }, 'no key']))).errorCode,
-    KAFKA_ERROR.INVALID_RECORD,
+  const keyless = await produceTo(client, free, recordBatch(['no key', { key: 'k' }, 'no key']))
+  assert.deepEqual(
+    [keyless.errorCode, keyless.recordErrors.map(({ batchIndex }) => batchIndex)],
+    [KAFKA_ERROR.INVALID_RECORD, [0, 2]],
   )
   const codes = async (topic: typeof free) => {
     const outcomes = await Promise.all(
