@@ -145,6 +145,8 @@ describe('the house', () => {
       late.filter(
         (path) =>
           ![
+            // Its library is an optional package.
+            'src/api/kafka/records/batch-format.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',

@@ -1,4 +1,4 @@
-import { PartitionPoller, type PollResult } from '../../service/read/partition-poller.ts'
+import { PollReader, type PollResult } from '../../service/read/poll-reader.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
 import { gapFiller, kafkaBatches } from './batch-writer.ts'
@@ -29,7 +29,7 @@ export const fetchRecords = kafkaApi('Fetch', {
         : { topic, partition, fromOffset: entry.fetchOffset, bytesMax: entry.partitionMaxBytes },
     )
     const isUncommitted = request.isolationLevel === READ_UNCOMMITTED
-    const results = await connection.state(PartitionPoller).poll(caller, {
+    const results = await connection.state(PollReader).poll(caller, {
       partitions,
       bytesMax: request.maxBytes,
       bytesMin: request.minBytes,

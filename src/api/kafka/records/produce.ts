@@ -24,7 +24,7 @@ interface Write {
   readonly admit: AdmitBatch
 }
 
-export const produce = kafkaApi('Produce', {
+export const produceRecords = kafkaApi('Produce', {
   scope: 'partition',
   isPipelined: true,
   rate: 'produceBytesPerSecond',

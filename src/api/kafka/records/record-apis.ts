@@ -1,5 +1,5 @@
 import { fetchRecords } from './fetch.ts'
 import { deleteRecords, listOffsets, offsetForLeaderEpoch } from './log-offsets.ts'
-import { produce } from './produce.ts'
+import { produceRecords } from './produce.ts'
 
-export const RECORD_APIS = [produce, fetchRecords, listOffsets, offsetForLeaderEpoch, deleteRecords]
+export const RECORD_APIS = [produceRecords, fetchRecords, listOffsets, offsetForLeaderEpoch, deleteRecords]

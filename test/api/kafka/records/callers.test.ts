@@ -174,3 +174,14 @@ test(
     assert.deepEqual([errorCode, baseOffset], [KAFKA_ERROR.REQUEST_TIMED_OUT, -1])
   },
 )
+
+test('a caller pays for a batch that its Fetch reads but has no room for', async (t) => {
+  const { log, topic, connect, allow } = await open(t, 2)
+  await log.put(topic, 0, [{ value: 'a' }])
+  await log.put(topic, 1, [{ value: 'x'.repeat(500_000) }])
+  await allow({ grants: ['read:orders'], limits: { readBytesPerSecond: 10_000 } })
+  const topics = [{ topicId: topic.kafkaId, partitions: [{ partition: 0 }, { partition: 1 }] }]
+  const { throttleTimeMs, responses } = await (await connect()).call('Fetch', { topics })
+  assert.equal(responses[0]!.partitions[1]!.records!.length, 0)
+  assert.ok(throttleTimeMs > 0)
+})

@@ -76,6 +76,8 @@ interface Poll extends PollRequest {
   readonly caller: Caller
   readonly claim: Claim
   byteCount: number
+  /** Stored bytes that it has read and does not return. The protocol pays only for what it sends. */
+  unusedBytes: number
   hasRecords: boolean
   /** It waits no longer. */
   isReady: boolean
@@ -87,7 +89,7 @@ interface Poll extends PollRequest {
  * Serves the polls of one connection, one at a time. Each names all its partitions and offsets, and most of them are usually idle.
  * So the read that waits in an idle partition outlives its poll, and the next poll costs that partition only a lookup.
  */
-export class PartitionPoller {
+export class PollReader {
   readonly #positions = new Map<string, Position>()
   #places: Claim | undefined
   #pollNumber = 0
@@ -108,6 +110,7 @@ export class PartitionPoller {
       caller,
       claim,
       byteCount: 0,
+      unusedBytes: 0,
       hasRecords: false,
       isReady: false,
       isFull: false,
@@ -139,6 +142,7 @@ export class PartitionPoller {
     } finally {
       stopWatching?.()
       claim.release()
+      meter.pay('readBytesPerSecond', poll.unusedBytes)
       if (account.isEnded) this.close()
     }
   }
@@ -217,6 +221,7 @@ export class PartitionPoller {
       // The leader has all that it has acknowledged. This saves a read barrier for each poll behind an open transaction.
       isFollowing: mayWait(poll) && log.leaderOf(topic, partition) === ports.cluster.broker,
     })
+    for (const batch of read.batches) poll.unusedBytes += batch.byteLength
     if (!poll.isFull && poll.claim.take(weightOf(read.batches))) return read
     if (poll.claim.amount === 0) throw poll.claim.pool.overloaded()
     return { ...read, batches: [], isLeftOut: true }
@@ -339,6 +344,7 @@ function addBatch(poll: Poll, result: PollResult, batch: CommittedBatch): boolea
     if (poll.isFull || result.byteCount + byteCount > result.wanted.bytesMax) return false
   }
   poll.hasRecords = true
+  poll.unusedBytes -= batch.byteLength
   poll.byteCount += byteCount
   result.parts.push(...parts)
   result.byteCount += byteCount
