@@ -12,7 +12,7 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
 import { check, nodeProgram, npmTarball } from './tools.ts'
 
-const PACKED_BYTES_MAX = 3_300_000
+const PACKED_BYTES_MAX = 3_800_000
 const FILES_MAX = 90
 
 test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {

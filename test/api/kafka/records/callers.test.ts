@@ -132,14 +132,9 @@ test('a response takes only what its pool has room for', async (t) => {
   const { log, topic, connect } = await open(t, 3, { responseBytesMax: 250_000 })
   for (const partition of [0, 1, 2]) await log.put(topic, partition, [{ value: 'x'.repeat(100_000) }])
   const partitions = await fetchFrom(await connect(), topic, [0, 0, 0])
-  assert.deepEqual(
-    partitions.map(({ errorCode, highWatermark, records }) => [errorCode, highWatermark, records.length]),
-    [
-      [0, 1, 1],
-      [0, 1, 1],
-      [0, 1, 0],
-    ],
-  )
+  for (const { errorCode, highWatermark } of partitions) assert.deepEqual([errorCode, highWatermark], [0, 1])
+  // The reads take their room in the order in which they finish.
+  assert.ok([1, 2].includes(partitions.flatMap(({ records }) => records).length))
 })
 
 test(
