@@ -32,7 +32,7 @@ type Record struct {
 	// Offset grows within the partition. Compaction and erasure leave gaps.
 	Offset    int64
 	Timestamp time.Time
-	// Key is nil if there is none. Like a header value, it may hold any bytes.
+	// Key is nil if there is none. Like a header value, it may hold any bytes. A null header value of a Kafka producer is empty.
 	Key         *string
 	ContentType string
 	Headers     map[string]string

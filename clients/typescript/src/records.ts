@@ -16,7 +16,8 @@ export interface SynodRecord {
   readonly text?: string
   readonly base64?: string
   readonly contentType?: string
-  readonly headers?: Readonly<Record<string, string>>
+  /** Only a Kafka producer can store a null value. */
+  readonly headers?: Readonly<Record<string, string | null>>
   /** The headers whose values are not UTF-8. */
   readonly headersBase64?: Readonly<Record<string, string>>
 }
@@ -32,7 +33,8 @@ export interface RecordInput {
   readonly base64?: string
   /** With a JSON type, `text` is stored as JSON, byte for byte. That keeps numbers which JavaScript would round. */
   readonly contentType?: string
-  readonly headers?: Readonly<Record<string, string>>
+  /** A header whose value is null is left out. */
+  readonly headers?: Readonly<Record<string, string | null>>
   /** More headers, with values of any bytes. */
   readonly headersBase64?: Readonly<Record<string, string>>
   readonly partition?: number

@@ -17,8 +17,8 @@ export interface Header {
 export function headersOf({ headers = {}, headersBase64 = {}, headerList }: Received): Header[] {
   const decoded = (name: string, base64: string) => ({ name, text: textOfBase64(base64), base64 })
   return (
-    headerList?.map(({ name, base64 }) => decoded(name, base64)) ?? [
-      ...Object.entries(headers).map(([name, text]) => ({ name, text })),
+    headerList?.map(({ name, base64 }) => decoded(name, base64 ?? '')) ?? [
+      ...Object.entries(headers).map(([name, text]) => ({ name, text: text ?? '' })),
       ...Object.entries(headersBase64).map(([name, base64]) => decoded(name, base64)),
     ]
   )

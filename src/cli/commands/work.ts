@@ -19,6 +19,7 @@ The command gets the record's value on standard input, and these variables:
   SYNOD_RECORD_KEY     the key; SYNOD_RECORD_KEY_BASE64 has it for any bytes
   SYNOD_HEADER_A_B     the header a-b; SYNOD_HEADERS has all of them as JSON,
                        and SYNOD_HEADERS_BASE64 those that are not text
+  SYNOD_OMITTED        1 if key and headers are left out, above 80 KiB
   SYNOD_TOMBSTONE      1 if the record has no value, otherwise empty
   SYNOD_CONTENT_TYPE, SYNOD_TIMESTAMP, SYNOD_TOPIC, SYNOD_TOPIC_ID,
   SYNOD_PARTITION, SYNOD_OFFSET, SYNOD_ATTEMPT, SYNOD_SOURCE, SYNOD_FENCE,

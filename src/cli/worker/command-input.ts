@@ -6,6 +6,9 @@ import {
 } from '../../../clients/typescript/src/client.ts'
 import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
+/** Linux starts no command with a variable above 128 KiB. Only a Kafka producer can store a key and headers of this size. */
+const FIELDS_BYTES_MAX = 80 * 1024
+
 export interface CommandInput {
   readonly variables: Readonly<Record<string, string>>
   readonly input: Uint8Array | string
@@ -21,7 +24,11 @@ export function inheritedVariables(): NodeJS.ProcessEnv {
 }
 
 export function recordInput(record: GroupRecord): CommandInput {
-  const { headers = {}, headersBase64 = {} } = record
+  const isOmitted =
+    Buffer.byteLength(JSON.stringify([record.key, record.keyBase64, record.headers, record.headersBase64])) >
+    FIELDS_BYTES_MAX
+  const shown: Pick<GroupRecord, 'key' | 'keyBase64' | 'headers' | 'headersBase64'> = isOmitted ? {} : record
+  const { headers = {}, headersBase64 = {} } = shown
   const value = record.rawValue()
   const variables: Record<string, string> = {
     ...topicVariables(record),
@@ -33,13 +40,14 @@ export function recordInput(record: GroupRecord): CommandInput {
     SYNOD_TIMESTAMP: record.timestamp,
     SYNOD_TOMBSTONE: value === undefined ? '1' : '',
     SYNOD_CONTENT_TYPE: withoutNul(record.contentType),
-    SYNOD_RECORD_KEY: withoutNul(record.key),
-    SYNOD_RECORD_KEY_BASE64: Buffer.from(keyBytesOf(record) ?? []).toString('base64'),
+    SYNOD_RECORD_KEY: withoutNul(shown.key),
+    SYNOD_RECORD_KEY_BASE64: Buffer.from(keyBytesOf(shown) ?? []).toString('base64'),
+    SYNOD_OMITTED: isOmitted ? '1' : '',
     SYNOD_HEADERS: JSON.stringify(headers),
     SYNOD_HEADERS_BASE64: JSON.stringify(headersBase64),
   }
   for (const [name, text] of Object.entries(headers))
-    variables[`SYNOD_HEADER_${name.toUpperCase().replaceAll(/\W/g, '_')}`] = withoutNul(text)
+    variables[`SYNOD_HEADER_${name.toUpperCase().replaceAll(/\W/g, '_')}`] = withoutNul(text ?? '')
   return { variables, input: value ?? '' }
 }
 

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { encodeCursor } from '../../../src/api/service/read/cursor.ts'
 import { topicId } from '../../../src/base/ids.ts'
 import type { Selection } from '../../../src/services/log/port/selection.ts'
+import { textRecord } from '../../support/cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { gate } from '../http/support/test-ports.ts'
@@ -53,6 +54,51 @@ const CASES: Readonly<Record<string, Case>> = {
           headers: { trace: 'abc' },
         },
       ])
+    },
+  },
+
+  'null headers, a found form, a long batch and the largest record come back': {
+    except: ['record'],
+    async run(read, { log, topic }) {
+      const stack = 's'.repeat(100_000)
+      const headers = [
+        ['none', null],
+        ['a b\r\n', stack],
+        ['both', null],
+        ['both', 'x'],
+      ] as const
+      const fillers = Array.from({ length: 1_500 }, () => ({ value: '' }))
+      const text = 'x'.repeat(8 * 1024 * 1024)
+      await log.put(topic, 0, [...fillers, { form: 'unknown', value: '{"a":1}', headers }, { value: text }])
+      const [first] = (await read({ from: '1500' })).records
+      assert.deepEqual(
+        [first!['value'], first!['headers']],
+        [{ a: 1 }, { none: null, 'a b\r\n': stack, both: 'x' }],
+      )
+      const [large] = (await read({ from: '1501' })).records
+      assert.ok(large!['text'] === text || large!['size'] === text.length)
+    },
+  },
+
+  'a transaction shows only after its commit, and its marker is a gap': {
+    except: ['record'],
+    async run(read, { log, topic, ports: { transactions } }) {
+      const holder = { group: 'test', caller: '', isAdmin: true }
+      const request = { id: topic.name, holder }
+      const producer = {
+        ...request,
+        ...(await transactions.init({ ...request, timeoutMs: 60_000, previous: undefined })),
+      }
+      for (const isCommit of [false, true]) {
+        const transaction = await transactions.enlist(producer, [topic.partitions[0]!.group])
+        const terms = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
+        await log.append({ topic, partition: 0, records: [textRecord('x')], transaction, ...terms })
+        const reading = isCommit ? read({ from: '2' }) : undefined
+        await transactions.end(producer, { isCommit, serial: transaction.serial })
+        if (reading) assert.deepEqual(pluck((await reading).records, 'offset'), [2])
+      }
+      for (const from of ['earliest', '-1'])
+        assert.deepEqual(pluck((await read({ from })).records, 'offset'), [2])
     },
   },
 
@@ -315,4 +361,22 @@ test('every way reads across the gaps that compaction leaves', async (t) => {
   await ports.topics.change(topic.name, { cleanup: 'delete' })
   // The same range had three records before.
   assert.match((await page()).headers.get('etag')!, /-0-3-1"$/)
+})
+
+test('the response of one record carries any header name, and omits what is too large for its head', async (t) => {
+  const { log, topic, url, headers } = await (await openScenes(t))(t, 'read')
+  await log.put(topic, 0, [
+    {
+      value: 'x',
+      headers: [
+        ['none', null],
+        ['a: b\r\n', 'c'],
+      ],
+    },
+    { value: 'x', key: 'k'.repeat(5_000), headers: [['stack', 's'.repeat(20_000)]] },
+  ])
+  const headOf = async (offset: number) =>
+    (await fetch(`${url}/v1/topics/${topic.name}/partitions/0/records/${offset}`, { headers })).headers
+  assert.equal((await headOf(0)).get('record-headers-base64'), 'none, a%3A%20b%0D%0A=Yw==')
+  assert.equal((await headOf(1)).get('record-omitted'), 'key, headers')
 })

@@ -26,7 +26,8 @@ class Record:
     key: str | bytes | None = None
     """A str if it is valid UTF-8, else bytes. The same holds for header values."""
     content_type: str | None = None
-    headers: Mapping[str, str | bytes] = field(default_factory=dict)
+    headers: Mapping[str, str | bytes | None] = field(default_factory=dict)
+    """Only a Kafka producer can store None."""
 
     @property
     def key_bytes(self) -> bytes | None:
@@ -94,7 +95,7 @@ class NewRecord:
 def _common(
     *,
     key: str | bytes | None = None,
-    headers: Mapping[str, str | bytes] | None = None,
+    headers: Mapping[str, str | bytes | None] | None = None,
     partition: int | None = None,
     timestamp: datetime | None = None,
     expected_key_offset: int | None = None,

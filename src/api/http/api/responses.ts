@@ -88,5 +88,12 @@ export const valueHeaderShape = {
   'Record-Headers-Base64': z
     .string()
     .optional()
-    .describe('Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.'),
+    .describe(
+      'Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. ' +
+        'A name that is no token is percent-encoded, and a name alone has a null value.',
+    ),
+  'Record-Omitted': z
+    .string()
+    .optional()
+    .describe('`key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them.'),
 }

@@ -19,8 +19,8 @@ const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   tombstone: 'application/octet-stream',
 }
 
-/** Twice what HTTP's producers may send, because a dead letter has more. Clients reject a response with a much larger head. */
-const SHOWN_MAX = { headers: 2 * RECORD_HEADERS_MAX, bytes: 2 * RECORD_HEADERS_BYTES_MAX }
+/** What HTTP's producers may send, and what a dead letter adds. Clients reject a response with a much larger head. */
+const SHOWN_MAX = { headers: RECORD_HEADERS_MAX + 3, bytes: RECORD_HEADERS_BYTES_MAX + 2_048 }
 
 /** The headers of a response whose body is the value of this record. */
 export function valueHeaders(partition: number, record: StoredRecord): OutgoingHttpHeaders {

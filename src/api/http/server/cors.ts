@@ -33,6 +33,7 @@ const EXPOSED = [
   'Record-Key',
   'Record-Key-Base64',
   'Record-Headers-Base64',
+  'Record-Omitted',
   'Record-Tombstone',
   // Producers choose the names of record headers.
   '*',

@@ -7,7 +7,7 @@ import type { LogStore, BatchLocation } from '../../../replication/storage/log-s
 import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/committed-batch.ts'
-import { RECORDS_PER_BATCH_MAX, splitBatch } from '../records/record-batch.ts'
+import { isOversized, splitBatch } from '../records/record-batch.ts'
 import { takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
@@ -143,7 +143,7 @@ export class ReplicaBatches {
 
   /** Call this for each entry that took offsets, in the order of the log. */
   add(entry: Entry, baseOffset: number): void {
-    if (entry.recordCount > RECORDS_PER_BATCH_MAX) {
+    if (isOversized(entry.body)) {
       for (const part of partsOf(entry, baseOffset)) this.#cache.add(this.#tail, part)
       return
     }
@@ -257,7 +257,7 @@ export class ReplicaBatches {
       this.#tail.from(Math.max(indexed, this.#tail.oldest?.baseOffset ?? 0), Infinity, Infinity) ?? []
     for (const { slot: at, baseOffset, recordCount, appendedAtMs } of unindexed) {
       const last = locations.at(-1)
-      // The parts of a long batch have one location.
+      // The parts of a batch have one location.
       if (last !== undefined && last.slot === at)
         locations[locations.length - 1] = { ...last, recordCount: last.recordCount + recordCount }
       else locations.push({ slot: slot(at!), baseOffset, recordCount, appendedAtMs })
@@ -304,7 +304,7 @@ export class ReplicaBatches {
       // A slot without a location added no records.
       const baseOffset = offsets.get(entry.slot)
       if (baseOffset === undefined) continue
-      if (entry.recordCount > RECORDS_PER_BATCH_MAX)
+      if (isOversized(entry.body))
         batches.push(...partsOf(entry, baseOffset).filter(({ endOffset }) => endOffset > offset))
       else batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
     }
@@ -328,7 +328,8 @@ function batchOf(entry: Entry, body: Uint8Array, baseOffset: number): CommittedB
 }
 
 function partsOf(entry: Entry, baseOffset: number): CommittedBatch[] {
-  return splitBatch(entry.body).map((body, index) =>
-    batchOf(entry, body, baseOffset + index * RECORDS_PER_BATCH_MAX),
-  )
+  const parts: CommittedBatch[] = []
+  for (const body of splitBatch(entry.body))
+    parts.push(batchOf(entry, body, parts.at(-1)?.endOffset ?? baseOffset))
+  return parts
 }

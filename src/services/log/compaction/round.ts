@@ -18,7 +18,7 @@ import {
 } from '../records/committed-batch.ts'
 import { decodeStep, encodeStep, isCompactionStep, type CompactionStep } from '../records/compaction-steps.ts'
 import { batchOf } from '../records/duplicates.ts'
-import { RECORDS_PER_BATCH_MAX, splitBatch } from '../records/record-batch.ts'
+import { isOversized, RECORDS_PER_BATCH_MAX, splitBatch } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
@@ -330,7 +330,7 @@ function batchesIn(entry: Entry): readonly Uint8Array[] {
     return step.kind === 'copy' ? [step.batch] : []
   }
   if (batchOf(entry) === undefined) return []
-  return entry.recordCount > RECORDS_PER_BATCH_MAX ? splitBatch(entry.body) : [entry.body]
+  return isOversized(entry.body) ? splitBatch(entry.body) : [entry.body]
 }
 
 function overtaken(): SynodError {

@@ -22,6 +22,9 @@ import {
 
 /** A batch with more records is long. Readers get it in parts, so none of them decodes or sends more at once. */
 export const RECORDS_PER_BATCH_MAX = 1_000
+/** Readers get a larger batch in parts too. A part ends with the record that reaches `PART_BYTES`. */
+const WHOLE_BYTES_MAX = 5 * 1024 * 1024
+const PART_BYTES = 1024 * 1024
 /** The sequence numbers of a Kafka producer wrap here. */
 export const KAFKA_SEQ_LIMIT = 2 ** 31
 /** Bytes of UTF-8. */
@@ -272,25 +275,29 @@ export function recordCountOf(body: Uint8Array): number {
   return body[1]! & LONG ? readU32(body, BATCH_FIXED_BYTES) : readU16(body, COUNT_AT)
 }
 
-/** Copies a long batch into batches that are not long. Their sequence numbers are those of their own first records. */
+/** Whether readers get the batch in parts. No request over HTTP has that many records or bytes. */
+export function isOversized(body: Uint8Array): boolean {
+  return (body[1]! & LONG) !== 0 || body.length > WHOLE_BYTES_MAX
+}
+
+/** Copies the records into smaller batches. Their sequence numbers are those of their own first records. */
 export function splitBatch(body: Uint8Array): Buffer[] {
   const bytes = asBuffer(body)
   const { appendedAtMs, recordCount, idempotency, transaction, contentStart } = peekBatch(bytes)
+  const producer = idempotency?.kind === 'producer' && idempotency.gaps !== true ? idempotency : undefined
   const parts: Buffer[] = []
   let start = contentStart + 4 * recordCount
-  for (let first = 0; first < recordCount; first += RECORDS_PER_BATCH_MAX) {
-    const count = Math.min(RECORDS_PER_BATCH_MAX, recordCount - first)
-    const lengths = bytes.subarray(contentStart + 4 * first, contentStart + 4 * (first + count))
+  for (let [first, end] = [0, 0]; first < recordCount; first = end) {
+    const last = Math.min(first + RECORDS_PER_BATCH_MAX, recordCount)
     let size = 0
-    for (let at = 0; at < lengths.length; at += 4) size += readU32(lengths, at)
-    const own =
-      idempotency?.kind === 'producer' ? { ...idempotency, seq: seqAfter(idempotency, first) } : undefined
+    while (end < last && size < PART_BYTES) size += readU32(bytes, contentStart + 4 * end++)
+    const own = producer && { ...producer, seq: seqAfter(producer, first) }
     const part = startBatch(
       { appendedAtMs, idempotency: own, expectedOffset: undefined, transaction },
-      count,
+      end - first,
       size,
     )
-    lengths.copy(part, part.length - size - lengths.length)
+    bytes.copy(part, part.length - size - 4 * (end - first), contentStart + 4 * first, contentStart + 4 * end)
     start += bytes.copy(part, part.length - size, start, start + size)
     parts.push(part)
   }
@@ -366,7 +373,8 @@ export function hasUnknownFlag(body: Uint8Array): boolean {
 export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
   const bytes = asBuffer(body)
   requireForm(
-    bytes.length >= BATCH_FIXED_BYTES && bytes.length <= BATCH_BYTES_MAX,
+    bytes.length >= BATCH_FIXED_BYTES &&
+      (bytes.length <= BATCH_BYTES_MAX || (mayBeSparse && bytes[1] === SPARSE)),
     'A batch has an invalid length.',
   )
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')

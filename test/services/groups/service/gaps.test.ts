@@ -3,6 +3,7 @@ import { test, type TestContext } from 'node:test'
 import type { Fetched } from '../../../../src/services/groups/port/groups.ts'
 import { FOREIGN_MS_MAX } from '../../../../src/services/log/batches/page-cache.ts'
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
+import { partitionOn } from '../../../replication/with-topic.ts'
 import { textRecord } from '../../../support/cluster.ts'
 import { all, groupScene, valuesOf } from './scene.ts'
 
@@ -55,6 +56,41 @@ const KINDS = {
 } as const
 
 for (const [kind, options] of Object.entries(KINDS)) {
+  test(`${kind} gets neither open nor aborted records, and passes markers`, async (t) => {
+    const scene = await keyedScene(t, options)
+    const { cluster, topic, gateway } = scene
+    const write = (letters: string, producerId: number) =>
+      cluster.finish(
+        cluster.append(gateway, topic, letters.split(''), {
+          transaction: { producerId, serial: 1 },
+          acks: 'all',
+        }),
+      )
+    const end = (producerId: number, isCommit: boolean) =>
+      cluster.finish(
+        partitionOn(cluster, cluster.leaderOf(topic), topic).applyMarker(
+          { producerId, serial: 1, isCommit, takesOffset: true },
+          5_000,
+        ),
+      )
+    await scene.produce('a')
+    await write('x'.repeat(1_500), 1)
+    await write('b', 2)
+    await scene.produce('c')
+    await write('x', 1)
+    assert.equal(await scene.drain(), 'a')
+    const waiting = scene.startFetch()
+    await end(2, true)
+    await end(1, false)
+    const fetched = await cluster.finish(waiting)
+    assert.deepEqual(offsetsOf(fetched), [1_501, 1_502])
+    await scene.settle(all(fetched, 'done'))
+    assert.equal(await scene.drain(), '')
+    assert.deepEqual(await scene.progress(), finishedAt(1_506))
+    const found = await cluster.finish(cluster.services(gateway).log.batchAt(topic, 0, 1_503))
+    assert.equal(found, 1_506)
+  })
+
   test(`${kind} passes gaps at the start, in the middle and at the end of a log`, async (t) => {
     const scene = await keyedScene(t, { ...options, replicationFactor: 1 })
     await scene.produce(`${'x'.repeat(3_000)}abxcxxd${'x'.repeat(3_000)}`)

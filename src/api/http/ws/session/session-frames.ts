@@ -339,7 +339,7 @@ const appendedAt = z.string().optional().openapi({
     'The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.',
 })
 const headerList = z
-  .array(z.object({ name: z.string(), base64: z.string() }).openapi('ListedHeader'))
+  .array(z.object({ name: z.string(), base64: z.string().nullable() }).openapi('ListedHeader'))
   .optional()
   .openapi({ description: 'All headers in their order, if a name is repeated. Not sent to groups.' })
 

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param offset grows within the partition; compaction and erasure leave gaps
  * @param key null if there is none, or if it is not UTF-8
  * @param keyBytes null if there is no key
- * @param headers the headers whose values are UTF-8
+ * @param headers the headers whose values are UTF-8, or null, which only a Kafka producer can store
  * @param headerBytes all headers
  * @param contentType null if none was given
  * @param value the produced bytes: JSON, UTF-8 text or binary data, depending on the form; a tombstone has none. JSON
@@ -78,10 +78,10 @@ public record SynodRecord(
   static SynodRecord of(JsonObject head, Form form, byte[] value) {
     Map<String, String> headers = new LinkedHashMap<>();
     if (head.has("headers")) {
-      head.getAsJsonObject("headers").entrySet().forEach(each -> headers.put(each.getKey(), each.getValue().getAsString()));
+      head.getAsJsonObject("headers").asMap().forEach((name, text) -> headers.put(name, text.isJsonNull() ? null : text.getAsString()));
     }
     Map<String, byte[]> headerBytes = new LinkedHashMap<>();
-    headers.forEach((name, text) -> headerBytes.put(name, text.getBytes(StandardCharsets.UTF_8)));
+    headers.forEach((name, text) -> headerBytes.put(name, text == null ? null : text.getBytes(StandardCharsets.UTF_8)));
     if (head.get("headersBase64") instanceof JsonObject binary) {
       binary.keySet().forEach(name -> headerBytes.put(name, Base64.getDecoder().decode(binary.get(name).getAsString())));
     }

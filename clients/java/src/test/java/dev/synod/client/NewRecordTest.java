@@ -3,7 +3,9 @@ package dev.synod.client;
 import static org.junit.Assert.assertEquals;
 import static org.junit.Assert.assertThrows;
 
+import com.google.gson.JsonParser;
 import java.time.OffsetDateTime;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import okhttp3.mockwebserver.MockResponse;
@@ -15,6 +17,14 @@ public class NewRecordTest {
   public void aTimeIsWrittenWithItsSecondsAlsoWhenTheyAreZero() {
     List<NewRecord> records = List.of(NewRecord.tombstone().at(OffsetDateTime.parse("2026-01-31T12:00:00Z")));
     assertEquals("{\"records\":[{\"timestamp\":\"2026-01-31T12:00:00Z\"}]}", NewRecord.batchOf(records).utf8());
+  }
+
+  @Test
+  public void aHeaderOfAKafkaProducerMayBeNull() {
+    String json = "{'topic':'t','partition':0,'offset':0,'timestamp':'2026-01-31T12:00:00Z','headers':{'none':null}}";
+    SynodRecord record = SynodRecord.of(JsonParser.parseString(json).getAsJsonObject());
+    assertEquals(Collections.singletonMap("none", null), record.headers());
+    assertEquals(Collections.singletonMap("none", null), record.headerBytes());
   }
 
   @Test
