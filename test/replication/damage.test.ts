@@ -115,7 +115,7 @@ test('a page and a time whose index rows are damaged come from another broker; t
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second'])
 })
 
-test('a trim at a batch that is damaged on the leader fails, and succeeds after the repair', async (t) => {
+test('a trim does not need the batch that is damaged on the leader', async (t) => {
   const { cluster, topic, leader: first } = await withTopic(t)
   for (const value of ['first', 'second']) await cluster.finish(cluster.append(first, topic, value))
   await cluster.pass(SETTLED_MS)
@@ -126,10 +126,5 @@ test('a trim at a batch that is damaged on the leader fails, and succeeds after 
   await cluster.allReady()
   const leader = await cluster.until(() => cluster.leaderOf(topic))
   await flipText(cluster.disk(leader).journal, 'second')
-  const trim = () => cluster.services(leader).log.trim(topic, 0, 1)
-  const error = await cluster.refused(trim(), 'replica-damaged')
-  assert.match(error.message, /The batch at offset 1 cannot be read on this broker/)
-  const { replica } = partitionOn(cluster, leader, topic)
-  await cluster.until(() => assert.equal(replica.repairedCount, 1))
-  assert.equal(await cluster.finish(trim()), 1)
+  assert.equal(await cluster.finish(cluster.services(leader).log.trim(topic, 0, 1)), 1)
 })

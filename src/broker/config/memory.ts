@@ -8,6 +8,8 @@ const STORING_BYTES_MIN = 8 * MIB
 const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
 /** The largest batch and its encoding. */
 const BACKLOG_BYTES_MIN = 32 * MIB
+/** The largest batch of a Kafka producer. */
+const APPEND_QUEUE_BYTES_MIN = 16 * MIB
 /** A read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
 /** The largest batch must fit into the quarter that holds the newest ones. */
@@ -49,7 +51,7 @@ export function memoryShares(bytes: number): MemoryShares {
   return {
     budgetBytes: bytes,
     batchCacheBytes: Math.max(bytes / 32, BATCH_CACHE_BYTES_MIN),
-    appendQueueBytesMax: bytes / 16,
+    appendQueueBytesMax: Math.max(bytes / 16, APPEND_QUEUE_BYTES_MIN),
     bodyBytesMax: Math.max(bytes / 16, BODY_BYTES_MIN),
     storingBytesMax: Math.max(bytes / 64, STORING_BYTES_MIN),
     ingestBytesMax: bytes / 16,

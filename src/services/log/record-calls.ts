@@ -114,7 +114,7 @@ export function defineRecordCalls(
         if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
         return mapDamage(
           partition.trim(beforeOffset, timeoutMs, isExact),
-          `The batch at offset ${beforeOffset} cannot be read`,
+          `The batch at offset ${beforeOffset} cannot be found`,
         )
       },
     })

@@ -366,3 +366,12 @@ test('a long batch takes one slot, is read in parts from memory and from disk, a
   await cluster.finish(cluster.ports(follower).topics.trim(topic, 0, 4_500))
   await cluster.until(() => assert.equal(partition(follower).replica.paxos.logStart.offset, 4_500))
 })
+
+test('any erasure frees the records that a trim inside a batch has hidden', async (t) => {
+  const { cluster, topic, write, erase, offsets, partition } = await open(t, {}, ALONE)
+  const { slot: batchSlot } = await write('abc')
+  await cluster.finish(cluster.ports(1).topics.trim(topic, 0, 2))
+  await cluster.until(() => assert.ok(erase('other', 3)))
+  await cluster.until(() => assert.ok(partition().replica.paxos.logStart.slot > batchSlot!))
+  assert.deepEqual([partition().logStart, await offsets({ fromOffset: 2 })], [2, [2]])
+})

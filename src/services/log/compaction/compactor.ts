@@ -108,11 +108,11 @@ export class Compactor {
 
   /** The start of the log cannot pass a part of the survivors, so only another round frees those that were trimmed. */
   #freeInMs(nowMs: number): number {
-    const { machine, config } = this.#parts
+    const { machine, records, config } = this.#parts
     const { shownFrom, rounds } = machine
     if (shownFrom !== this.#trimmed.shownFrom) this.#trimmed = { shownFrom, atMs: nowMs }
     const hasTrimmed =
-      shownFrom > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
+      records.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
     if (!hasTrimmed) return Infinity
     if (this.#waiting.size > 0) return 0
     // While records arrive, retention passes all survivors in that time, and no round is needed.

@@ -108,7 +108,9 @@ export class Round {
     // Only an unsafe recovery gives a leader that lacks chosen entries. It has lost these records.
     if (records.lacksRecords) await hide(replica.paxos.logStart.offset, STEP_TIMEOUT_MS)
     const throughSlot = replica.paxos.logStart.slot - 1
-    if (isOnlyErasing && !(await this.#logHasErasedKey(throughSlot)))
+    // Only a rewrite frees the start of a batch that an exact trim has cut, and an erasure promises that.
+    const isCut = machine.hiddenBelow > Math.max(records.trimmedBelow, machine.rounds.state.active.below)
+    if (isOnlyErasing && !isCut && !(await this.#logHasErasedKey(throughSlot)))
       return void (await this.#propose({ kind: 'free', throughSlot }))
     // The checkpoint of this mark spares every replica a replay of its log.
     await hide(records.trimmedBelow, STEP_TIMEOUT_MS)
