@@ -10,7 +10,7 @@ import { BY_OPERATOR } from '../../support/operator.ts'
 test('the largest batch passes the links and journals of real brokers with the least memory', async (t) => {
   const brokers = await startLocalCluster(t, 3, {
     leaderBalance: 'off',
-    memory: String(MEMORY_BYTES_MIN),
+    memory: `${MEMORY_BYTES_MIN / 2 ** 20}MiB`,
   })
   const spec = { partitions: 1, replicationFactor: 3, config: {} }
   const { topic } = await brokers[0]!.ports.topics.create('large', spec, BY_OPERATOR)

@@ -44,13 +44,9 @@ export class PartitionTransactions {
   /** The same rows. Those of one producer do not overlap, and are in order. */
   readonly #abortedByProducer = new Map<number, Aborted[]>()
   readonly #gapsBelow = new RisingOffset(TAGS.gaps)
-  #firstOpenOffset = Infinity
+  /** The first offset of the oldest open transaction, or Infinity. Only this class changes it. Every read and append looks at it. */
+  firstOpenOffset = Infinity
   #hasChanges = false
-
-  /** The first offset of the oldest open transaction, or Infinity. */
-  get firstOpenOffset(): number {
-    return this.#firstOpenOffset
-  }
 
   /** From this offset on, there is neither a marker nor an aborted record. */
   get gapsBelow(): number {
@@ -86,7 +82,7 @@ export class PartitionTransactions {
   /** A batch of the transaction has got the offsets from `first` up to `end`. */
   write(transaction: TransactionRef, first: number, end: number): void {
     this.#participation.write(transaction, (held) => ({ first: held?.first ?? first, end }))
-    this.#firstOpenOffset = Math.min(this.#firstOpenOffset, first)
+    this.firstOpenOffset = Math.min(this.firstOpenOffset, first)
     this.#hasChanges = true
   }
 
@@ -100,7 +96,7 @@ export class PartitionTransactions {
 
   /** Only `Participation` calls this. */
   finish({ producerId, held }: OpenTransaction<Span>, isCommit: boolean): void {
-    if (held.first === this.#firstOpenOffset) this.#findFirstOpen()
+    if (held.first === this.firstOpenOffset) this.#findFirstOpen()
     if (isCommit) return
     const aborted = { producerId, ...held }
     this.#aborted.set(aborted.first, aborted)
@@ -143,8 +139,8 @@ export class PartitionTransactions {
   }
 
   #findFirstOpen(): void {
-    this.#firstOpenOffset = Infinity
+    this.firstOpenOffset = Infinity
     for (const { held } of this.#participation.open())
-      this.#firstOpenOffset = Math.min(this.#firstOpenOffset, held.first)
+      this.firstOpenOffset = Math.min(this.firstOpenOffset, held.first)
   }
 }

@@ -235,8 +235,8 @@ export function encodeMarker(marker: Marker): Buffer {
   })
 }
 
-export function isMarker(transaction: TransactionRef | undefined): transaction is Marker {
-  return transaction !== undefined && 'isCommit' in transaction
+export function isMarker(transaction: TransactionRef): transaction is Marker {
+  return 'isCommit' in transaction
 }
 
 /** Reads only these fields. Throws `MalformedBatchError`. */
@@ -402,7 +402,7 @@ export function peekBatch(body: Uint8Array, mayBeSparse = false): BatchHeader {
     'A batch has an invalid number of records.',
   )
   let at = BATCH_FIXED_BYTES + (isLong ? 4 : flags === SPARSE ? recordCount * SPARSE_ROW_BYTES : 0)
-  const transaction = transactionOf(bytes)
+  const transaction = flags & IN_TRANSACTION ? transactionOf(bytes) : undefined
   if (transaction !== undefined) at += TRANSACTION_BYTES
   let idempotency: Idempotency | undefined
   if (flags & BY_PRODUCER) {

@@ -158,7 +158,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     }
     const { slot } = entry
     const { transaction, recordCount, highestMs } = batch
-    if (isMarker(transaction)) return this.#applyMarker(transaction, slot)
+    if (transaction !== undefined && isMarker(transaction)) return this.#applyMarker(transaction, slot)
     const verdict = decideAppend(this, batch, appendedAtMs)
     if (verdict.kind === 'duplicate') this.#rememberRepeatedWork(batch, slot, verdict.appendedAtMs)
     if (verdict.kind !== 'append') return verdict

@@ -369,7 +369,7 @@ export class Partition implements HostedGroup, Participant {
     this.#trimming.turnEnded()
     this.#lateCheckpoints.turnEnded()
     this.#compactor.turnEnded()
-    this.#readers.reached(this.highWatermark)
+    this.#readers.reached(this.#machine.stableOffset)
     this.#uncommittedReaders?.reached(this.logEnd)
   }
 
