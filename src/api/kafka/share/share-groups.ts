@@ -46,7 +46,6 @@ const shareGroupHeartbeat = kafkaApi('ShareGroupHeartbeat', {
       topicId: kafkaTopicId(caller, topic),
       partitions: [...topic.partitions.keys()],
     }))
-    caller.meter.payScan(topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0))
     return {
       memberId,
       memberEpoch: state.epoch,

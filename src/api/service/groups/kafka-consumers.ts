@@ -66,9 +66,7 @@ export async function beatAsConsumer(
   )
   if (isKafkaRejection(state)) return state
   payForGroupData(caller, state)
-  // A new epoch may have cost a rebalance of all topics.
-  if (state.epoch !== beat.epoch)
-    caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + partitions.length, 0))
+  caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + partitions.length, 0))
   const [created, queues] = [new Set(state.created), new Set(known.queues)]
   for (const topic of topics) {
     if (created.has(topic.id))

@@ -12,6 +12,7 @@ const FORMER_INSTANCES_MAX = 4
 export class GroupMembership {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
+  readonly #kafkaNames = new Set<string>()
 
   constructor(state: ShardState, partitions: OrderedPartitions) {
     this.#state = state
@@ -130,19 +131,30 @@ export class GroupMembership {
     return Math.max(this.#state.now + group.config.leaseMs - Math.floor(silentMs), group.longLeaseEndsAt)
   }
 
+  /** Call it after each command. It puts off the groups that have members of KIP-848. */
   rebalancePending(): void {
-    const state = this.#state
     const { unbalanced } = this.#partitions
     for (const group of unbalanced) {
-      const groups = hasKafkaMember(group) ? state.groupsNamed(group.name).filter(hasKafkaMember) : [group]
-      rebalance(groups, this.#partitions, (member) =>
-        member.kafka === undefined ? this.leaseEndsAt(member.group) : state.now + member.kafka.releaseMs,
-      )
-      for (const each of groups) {
-        state.reassigned.add(each)
-        unbalanced.delete(each)
-      }
+      if (hasKafkaMember(group)) this.#kafkaNames.add(group.name)
+      else this.#rebalance([group])
+      unbalanced.delete(group)
     }
+  }
+
+  /** Call it after each entry. A Kafka group is balanced over all its topics, which is too much work for each of 500 commands. */
+  rebalanceKafkaGroups(): void {
+    if (this.#kafkaNames.size === 0) return
+    for (const name of [...this.#kafkaNames].sort())
+      this.#rebalance(this.#state.groupsNamed(name).filter(hasKafkaMember))
+    this.#kafkaNames.clear()
+  }
+
+  #rebalance(groups: readonly ConsumerGroup[]): void {
+    const state = this.#state
+    rebalance(groups, this.#partitions, (member) =>
+      member.kafka === undefined ? this.leaseEndsAt(member.group) : state.now + member.kafka.releaseMs,
+    )
+    for (const group of groups) state.reassigned.add(group)
   }
 
   #drain(group: ConsumerGroup, members: readonly MemberInstance[]): ResultOf<'leave'> {

@@ -200,6 +200,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     state.wallMs = wallMs
     this.#expire()
     const results = commands.map((command) => checkCommand(command) ?? this.#execute(command))
+    this.#parts.membership.rebalanceKafkaGroups()
     const { changed, reassigned, kafka } = state
     return { commands, results, changed, reassigned, kafkaChanged: kafka.changed }
   }

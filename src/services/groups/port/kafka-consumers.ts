@@ -6,8 +6,9 @@ import type { KafkaGroupSettings } from './kafka-settings.ts'
 /** Replicas enforce these bounds, so changing one needs a new feature level. */
 export const CONSUMER_LIMITS = {
   topicsPerMember: 1_000,
-  /** The topics of all members together. Each rebalance visits them all. */
+  /** Of KIP-848, whose rebalances visit all topics of all members. They are checked when a member gets a further topic. */
   subscriptionsPerGroup: 20_000,
+  partitionsPerGroup: 50_000,
 } as const
 
 export const CONSUMER_PROTOCOLS = ['consumer', 'share'] as const

@@ -47,7 +47,10 @@ class Consumer {
   /** Like a coordinator, it proposes only what changes something. Returns the rejection, if any. */
   beat({ isResponseLost = false } = {}): string | undefined {
     const command = JSON.parse(JSON.stringify(this.command())) as BeatCommand
-    const result = this.#shard.machine.answerConsumer(command) ?? accepted(this.#shard.send(command))
+    const ask = (beat: BeatCommand) =>
+      this.#shard.machine.answerConsumer(beat) ?? accepted(this.#shard.send(beat))
+    const first = ask(command)
+    const result = isKafkaRejection(first) ? first : ask({ ...command, epoch: command.epoch || first.epoch })
     if (isResponseLost) return undefined
     if (isKafkaRejection(result)) return result.rejected
     this.epoch = result.epoch
@@ -225,4 +228,11 @@ test('whatever members do and whichever responses are lost, no partition has two
     settle(...consumers)
     assert.deepEqual(rowTexts(shard.machine.allRows()), rows, 'An idle heartbeat has written an entry.')
   }
+})
+
+test('a group is full at 50,000 partitions', () => {
+  const shard = new TestShard(() => undefined)
+  const topics = Object.fromEntries(Array.from({ length: 51 }, (_, index) => [`t${index}`, 1_000]))
+  assert.equal(new Consumer(shard, 'x', topics).beat(), 'GROUP_MAX_SIZE_REACHED')
+  assert.equal(shard.machine.groups().length, 0)
 })

@@ -56,7 +56,14 @@ export async function hearConsumer(
     const groups = membershipsOf(consumer, machine.named(beat.name)).map(({ group }) => group.id)
     members.leases.hear(groups.map((group) => ({ ...id, group, client: 'new', leased: 0, seen: 0 })))
   }
-  return machine.answerConsumer(beat) ?? leadership.submit(beat)
+  const answer = machine.answerConsumer(beat)
+  if (answer !== undefined) return answer
+  const first = await leadership.submit(beat)
+  if (isKafkaRejection(first)) return first
+  // The rebalance runs at the end of that entry. The member gets its outcome now, instead of with the next heartbeat.
+  const again = { ...beat, epoch: beat.epoch || first.epoch }
+  const second = machine.answerConsumer(again) ?? (await leadership.submit(again))
+  return isKafkaRejection(second) ? second : { ...second, created: first.created }
 }
 
 export async function describeConsumers(

@@ -75,7 +75,7 @@ export class KafkaConsumerRules {
   }
 
   beat(beat: BeatCommand): ResultOf<'consumerBeat'> {
-    const { state, registry, offsets, partitions, membership } = this.#parts
+    const { state, registry, offsets, partitions } = this.#parts
     const { name, member, epoch, protocol, profile, topics } = beat
     const former = this.#sender(beat)
     if (former !== undefined && isKafkaRejection(former)) return former
@@ -121,7 +121,6 @@ export class KafkaConsumerRules {
       for (const partition of sortedPartitions(each))
         if (!kept.has(partition) && mustRelease(partition)) partitions.free(partition)
     this.#subscribe(draft, groups, new Set(topics.map(({ topicId }) => topicId)), terms, kept)
-    membership.rebalancePending()
 
     const newEpoch = ++group.generation
     for (const partition of usableBy(draft, groups)) if (!kept.has(partition)) kept.set(partition, newEpoch)
@@ -203,7 +202,11 @@ export class KafkaConsumerRules {
       return FULL
     const joined = groups.filter((each) => each?.members.has(nameInGroups(former ?? beat)) !== true)
     const subscriptions = this.#groupsOf(beat).reduce((sum, { members }) => sum + members.size, joined.length)
+    const used = this.#groupsOf(beat).filter(({ members }) => members.size > 0)
+    const counts = new Map(used.map(({ topicId, partitions }) => [topicId, partitions.length]))
+    for (const { topicId, partitions } of topics) counts.set(topicId, partitions)
     const hasRoom =
+      [...counts.values()].reduce((a, b) => a + b, 0) <= CONSUMER_LIMITS.partitionsPerGroup &&
       subscriptions <= CONSUMER_LIMITS.subscriptionsPerGroup &&
       state.totals.members + joined.length <= membersPerShard &&
       joined.every((each) => (each?.members.size ?? 0) < membersPerGroup)
@@ -226,7 +229,7 @@ export class KafkaConsumerRules {
       const member = group.members.get(id.member)
       if (member === undefined) continue
       if (!isWanted && ![...member.partitions].some((partition) => kept.has(partition))) {
-        membership.leave(group, { kind: 'leave', group: group.id, members: [id], why: 'left' })
+        membership.leave(group, { kind: 'leave', group: group.id, members: [id], why: 'expired' })
         continue
       }
       const isDraining = !isWanted || undefined
@@ -241,7 +244,12 @@ export class KafkaConsumerRules {
     const { state, membership, registry } = this.#parts
     const { group } = consumer
     for (const { group: each, name: member, instance } of membershipsOf(consumer, this.#groupsOf(group)))
-      membership.leave(each, { kind: 'leave', group: each.id, members: [{ member, instance }], why: 'left' })
+      membership.leave(each, {
+        kind: 'leave',
+        group: each.id,
+        members: [{ member, instance }],
+        why: 'expired',
+      })
     state.kafka.removeConsumer(consumer)
     group.generation++
     state.kafka.save(group)
