@@ -51,6 +51,8 @@ export class ShareWorker {
   readonly #held = new Map<string, { readonly topic: Topic; readonly deliveries: HeldDeliveries }>()
   readonly #places: Claim
   #turn = 0
+  /** How many topics had records last time. They divide the limits, so that idle topics do not slow a busy one. */
+  #busyCount = Infinity
   #isEnded = false
 
   /** Error: 'overloaded'. */
@@ -144,14 +146,16 @@ export class ShareWorker {
     const { recordsMax, signal } = limits
     const bytesMax = Math.min(limits.bytesMax, BYTES_MAX)
     const waitMs = Math.min(limits.waitMs, WAIT_MS_MAX)
-    const share = (total: number) => Math.max(1, Math.floor(total / sources.length))
+    const partCount = Math.min(sources.length, this.#busyCount)
+    const share = (total: number) => Math.max(1, Math.floor(total / partCount))
     const aborts = sources.map(() => new LightAbort())
     const stop = () => aborts.forEach((abort) => abort.abort())
     const outcomes: ShareOutcome[] = []
-    let [recordCount, byteCount] = [0, 0]
+    let [recordCount, byteCount, busyCount] = [0, 0, 0]
     const take = (source: ShareSource, fetched: Fetched): void => {
       const { delivery, records, leaseMs } = fetched
       if (delivery === undefined) return
+      this.#busyCount = ++busyCount
       const isFull = recordCount + records.length > recordsMax || byteCount >= bytesMax
       if (this.#isEnded || signal.aborted || (isFull && recordCount > 0)) throw new NoRoom()
       recordCount += records.length

@@ -1,6 +1,7 @@
 import { groupConfigDiffers, hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { MemberCommit } from '../port/groups.ts'
+import { consumerTimes } from '../port/kafka-settings.ts'
 import { GROUP_RULES_LEVEL, groupDifferences, termsOf } from '../port/settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
@@ -111,7 +112,10 @@ export class MemberRequests {
       throw new SynodError('not-found', `Group '${group.name}' has no member '${member}'.`, {
         hint: `GET /v1/topics/${key.topic}/groups/${encodeURIComponent(name)} lists the members.`,
       })
-    const silentMs = Math.max(this.leases.heardMs(group.id, member), group.config.leaseMs - REMOVAL_GRACE_MS)
+    // A member of KIP-848 learns of its removal only with its next heartbeat.
+    const settings = group.members.get(member)!.kafka && leadership.machine.kafka.groups.get(name)!.settings
+    const graceMs = REMOVAL_GRACE_MS + (settings ? consumerTimes(settings, 'consumer').heartbeatMs : 0)
+    const silentMs = Math.max(this.leases.heardMs(group.id, member), group.config.leaseMs - graceMs)
     await leadership.submit({
       kind: 'leave',
       group: group.id,

@@ -135,7 +135,7 @@ export class GroupMembership {
   rebalancePending(): void {
     const { unbalanced } = this.#partitions
     for (const group of unbalanced) {
-      if (hasKafkaMember(group)) this.#kafkaNames.add(group.name)
+      if (includesKafkaConsumer(group)) this.#kafkaNames.add(group.name)
       else this.#rebalance([group])
       unbalanced.delete(group)
     }
@@ -145,7 +145,7 @@ export class GroupMembership {
   rebalanceKafkaGroups(): void {
     if (this.#kafkaNames.size === 0) return
     for (const name of [...this.#kafkaNames].sort())
-      this.#rebalance(this.#state.groupsNamed(name).filter(hasKafkaMember))
+      this.#rebalance(this.#state.groupsNamed(name).filter(includesKafkaConsumer))
     this.#kafkaNames.clear()
   }
 
@@ -193,7 +193,8 @@ export class GroupMembership {
   }
 }
 
-function hasKafkaMember({ members }: ConsumerGroup): boolean {
+/** Whether a member of KIP-848 is among its members. */
+export function includesKafkaConsumer({ members }: ConsumerGroup): boolean {
   for (const { kafka } of members.values()) if (kafka !== undefined) return true
   return false
 }

@@ -21,12 +21,13 @@ async function scene(name: string, partitions = 1) {
   return { topic, sharer, status: () => cluster.ports.groups.describe({ topic, name }) }
 }
 
-test('a share group begins at the end, and its members accept, release, reject and renew records', async () => {
+test('a share group begins at the end, and its members accept, release, reject and renew records', async (t) => {
   const topic = await cluster.topic('verdicts', 2)
   await produce(topic, 'old')
   const sharer = new WireSharer(await cluster.connect(2), 'verdicts', 'm')
   const { assignment } = await sharer.join(topic)
   assert.deepEqual(assignment!.topicPartitions, [{ topicId: topic.kafkaId, partitions: [0, 1] }])
+  const settle = t.mock.method(cluster.brokers[2]!.ports.groups, 'settle')
   await produce(topic, 'abcde')
   const first = await sharer.fetch([[topic, 0, 1]], LONG)
   assert.deepEqual([first.records, first.acquisitionLockTimeoutMs], ['a#1 b#1 c#1 d#1 e#1', 30_000])
@@ -34,6 +35,7 @@ test('a share group begins at the end, and its members accept, release, reject a
     await sharer.acknowledge(topic, 3, [ACK.accept, ACK.release, ACK.reject, ACK.renew, ACK.gap]),
     0,
   )
+  assert.ok((await settle.mock.calls[0]!.result!).leaseMs, 'The lease was not extended.')
   await produce(topic, 'f')
   assert.equal((await sharer.fetch()).records, 'b#2 f#1')
   assert.equal(await sharer.acknowledge(topic, 3, [ACK.accept], 2 ** 52), KAFKA_ERROR.INVALID_RECORD_STATE)
@@ -199,4 +201,38 @@ test('tools describe a share group, and change its offsets once it is empty', as
   )
   assert.equal(await sharer.acknowledge(topic, 2, [ACK.accept]), KAFKA_ERROR.INVALID_RECORD_STATE)
   assert.equal((await sharer.fetch([], LONG)).records, 'c#1')
+})
+
+test('the acquired ranges leave out gaps, and an acknowledgement may span them', async () => {
+  const topic = await cluster.topic('gaps')
+  const ref = { topic, name: 'gaps' }
+  await cluster.ports.groups.create(ref, {
+    mode: 'queue',
+    selection: { keys: ['in'] },
+    config: {},
+    starts: [],
+  })
+  await produceTo(
+    client,
+    topic,
+    recordBatch(['in', 'out', 'in', 'out'].map((key, index) => ({ key, value: `${index}` }))),
+  )
+  const sharer = new WireSharer(await cluster.connect(1), 'gaps', 'm')
+  assert.equal((await sharer.fetch([[topic, 0]], LONG)).records, '0#1 2#1')
+  assert.equal(await sharer.acknowledge(topic, 0, [ACK.accept, ACK.gap, ACK.accept]), 0)
+  assert.equal((await cluster.ports.groups.describe(ref)).lag, 0)
+})
+
+test('idle topics do not reduce what a fetch gets from a busy one', async () => {
+  const { topic, sharer } = await scene('busy')
+  const idle = await cluster.topic('busy-idle')
+  await produce(topic, 'abc')
+  const first = await sharer.fetch(
+    [
+      [topic, 0],
+      [idle, 0],
+    ],
+    { maxRecords: 2 },
+  )
+  assert.deepEqual([first.records, (await sharer.fetch([], { maxRecords: 2 })).records], ['a#1', 'b#1 c#1'])
 })

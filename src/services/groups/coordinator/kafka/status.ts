@@ -1,6 +1,7 @@
 // What the status of a consumer group says about the Kafka consumers that use it.
 import type { GroupMemberStatus } from '../../port/status.ts'
 import { isCreatedByKafka } from '../../machine/kafka/offsets.ts'
+import { includesKafkaConsumer } from '../../machine/membership.ts'
 import { sortedById, type ConsumerGroup } from '../../machine/state.ts'
 import type { Coordinator } from '../coordinator.ts'
 import type { ShardLeadership } from '../leadership.ts'
@@ -20,7 +21,7 @@ export interface KafkaUse {
 /** Undefined unless Kafka's consumers have created the group, or are its members. */
 export function kafkaUseOf({ machine, host }: ShardLeadership, group: ConsumerGroup): KafkaUse | undefined {
   const isHeld = machine.kafka.holds(group)
-  if (!isHeld && !isCreatedByKafka(group)) return undefined
+  if (!isHeld && !isCreatedByKafka(group) && !includesKafkaConsumer(group)) return undefined
   const hasUnseenWorkers =
     !machine.kafka.groups.has(group.name) && host.wallMs() - group.usedAtMs < COMMIT_DELAY_MS
   return { commitDelayMs: COMMIT_DELAY_MS, hasUnseenWorkers, isHeld }
