@@ -62,10 +62,12 @@ export async function inShareSession<Result>(
       'This connection has no such share session. Open one with epoch 0.',
     )
   if (epoch === SESSION_EPOCH.close)
-    return run(session).finally(() => {
+    try {
+      return await run(session)
+    } finally {
       byKey.delete(key)
-      return session.worker.end('released')
-    })
+      await session.worker.end('released')
+    }
   if (epoch !== session.epoch)
     throw new KafkaError(
       'INVALID_SHARE_SESSION_EPOCH',

@@ -96,7 +96,7 @@ async function fetchRecords(
   let [hasErrors, byteCount] = [false, 0]
   const fail = (topicId: string, partitions: Iterable<number>, error: unknown): void => {
     const failure = call.failure(error, { scope: 'partition' })
-    // Clients do not expect a timeout here. If records were leased for nobody, their lease expires.
+    // Clients do not expect a timeout here. If the fetch has leased records, their lease expires.
     const errorCode =
       failure.errorCode === KAFKA_ERROR.REQUEST_TIMED_OUT
         ? KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER

@@ -15,7 +15,7 @@ import { consumeNeed } from './lookup.ts'
 const RECORDS_PER_PLACE = 50
 const WAIT_MS_MAX = 30_000
 const BYTES_MAX = 16 * 1024 * 1024
-/** A share consumer expects that a record which nobody wants is gone, so parked ones must not fill the queue. */
+/** A share consumer expects that a record is gone once it has failed for the last time, so parked ones must not fill the queue. */
 const FAILURES = {
   release: { delayMs: 0, mayDismiss: true, reason: 'A Kafka consumer released the record.' },
   reject: { park: true, mayDismiss: true, reason: 'A Kafka consumer rejected the record.' },

@@ -1,5 +1,4 @@
-import type { ConsumerProtocol } from './kafka-consumers.ts'
-import { KAFKA_GROUP_LIMITS } from './kafka.ts'
+import { KAFKA_GROUP_LIMITS, type KafkaProtocol } from './kafka.ts'
 import { GROUP_SETTINGS } from './settings.ts'
 
 export interface KafkaGroupSetting {
@@ -84,7 +83,7 @@ function valueOf(settings: KafkaGroupSettings, name: SettingName): string {
   return settings[name] ?? KAFKA_GROUP_SETTINGS[name].default
 }
 
-export function consumerTimes(settings: KafkaGroupSettings, protocol: ConsumerProtocol) {
+export function consumerTimes(settings: KafkaGroupSettings, protocol: Exclude<KafkaProtocol, 'classic'>) {
   const sessionMs = Number(valueOf(settings, `${protocol}.session.timeout.ms`))
   const wantedMs = Number(valueOf(settings, `${protocol}.heartbeat.interval.ms`))
   return { sessionMs, heartbeatMs: Math.min(wantedMs, Math.floor(sessionMs / 3)) }

@@ -106,10 +106,10 @@ export function consumersStateOf(
   const held = new Set(
     [...consumers.values()].flatMap(({ held }) => held.map(([id, index]) => `${id}/${index}`)),
   )
-  const isUntold = (partition: GroupPartition) =>
+  const isPending = (partition: GroupPartition) =>
     partition.group.members.get(partition.owner ?? '')?.kafka !== undefined &&
     isUsable(partition) !== held.has(`${partition.group.id}/${partition.index}`)
-  return groups.some((group) => isHandingOver(group) || group.partitions.some(isUntold))
+  return groups.some((group) => isHandingOver(group) || group.partitions.some(isPending))
     ? 'Reconciling'
     : 'Stable'
 }

@@ -144,7 +144,7 @@ export class KafkaConsumerRules {
     return {}
   }
 
-  /** Call it before the partition is taken away. A member that was told of it, and has not given it up in time, loses its place. */
+  /** Call it before the partition is taken away. A member that has received it, and has not given it up in time, loses its place. */
   deadlinePassed(partition: GroupPartition): void {
     const { state } = this.#parts
     const { group, index, owner = '', releaseBy = Infinity } = partition
