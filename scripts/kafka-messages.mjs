@@ -21,7 +21,7 @@ function defaultOf(given, type) {
   return type === 'bool' ? String(given) === 'true' : Number(given)
 }
 
-/** See `Field` in wire/layout.ts. */
+/** See `WireField` in wire/layout.ts. */
 function fieldsOf(fields, common) {
   return fields.map((field) => {
     const base = field.type.replace('[]', '')

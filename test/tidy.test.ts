@@ -139,7 +139,7 @@ describe('the house', () => {
     )
   })
 
-  test('loads modules late only in the command, where it makes other commands start faster', () => {
+  test('loads modules late only where that makes a start faster', () => {
     const late = sources.filter((path) => /\bimport\(/.test(bare(path)))
     assert.deepEqual(
       late.filter(
@@ -147,6 +147,8 @@ describe('the house', () => {
           ![
             // Its library is an optional package.
             'src/api/kafka/records/batch-format.ts',
+            // Most brokers have no Kafka port.
+            'src/broker/gateways.ts',
             'src/cli/commands/program.ts',
             'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',

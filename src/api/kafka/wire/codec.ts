@@ -1,7 +1,7 @@
 // Turns a layout into closures that read and write one of its versions.
 import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { WireWriter, type WireReader } from './cursors.ts'
-import { includesVersion, type Field, type FieldType, type Primitive } from './layout.ts'
+import { includesVersion, type WireField, type FieldType, type Primitive } from './layout.ts'
 
 export interface WireCodec<Value = unknown> {
   /** The value of a field that has no default. */
@@ -174,7 +174,7 @@ function codecOf(type: FieldType, dialect: Dialect, isNullable: boolean): WireCo
 }
 
 /** A field that the version lacks is read as its default and left out on writing, so one handler serves all versions. */
-export function structCodec(layout: readonly Field[], dialect: Dialect): WireCodec<Struct> {
+export function structCodec(layout: readonly WireField[], dialect: Dialect): WireCodec<Struct> {
   const { version, isFlexible } = dialect
   const fields = layout.map(([name, type, first, last, more = {}]) => {
     const codec = codecOf(type, dialect, includesVersion(more.nullable ?? [0, -1], version))

@@ -14,9 +14,9 @@ export type Primitive =
   | 'bytes'
 
 /** A list of fields is a struct, and `of` makes an array. */
-export type FieldType = Primitive | readonly Field[] | { readonly of: FieldType }
+export type FieldType = Primitive | readonly WireField[] | { readonly of: FieldType }
 
-export type Field = readonly [
+export type WireField = readonly [
   name: string,
   type: FieldType,
   firstVersion: number,
@@ -30,8 +30,8 @@ export interface ApiLayout {
   readonly versions: Versions
   /** From this version on, lengths are varints, and each struct ends with tagged fields. */
   readonly flexibleFrom: number
-  readonly request: readonly Field[]
-  readonly response: readonly Field[]
+  readonly request: readonly WireField[]
+  readonly response: readonly WireField[]
 }
 
 export function includesVersion([first, last]: Versions, version: number): boolean {
