@@ -27,7 +27,7 @@ const DECOYS: ScramVerifiers = {
 
 /** Every user name has a salt, so the salt does not reveal which keys exist. */
 export function scramSalt(user: string): Buffer {
-  return hash('sha256', `synod scram ${user}`, 'buffer').subarray(0, 16)
+  return hash('sha256', `scram-salt:${user}`, 'buffer').subarray(0, 16)
 }
 
 export function scramVerifiers(id: string, text: string): ScramVerifiers {
