@@ -18,6 +18,7 @@ import {
   type KafkaCommit,
   type KafkaGroupRef,
   type KafkaGroups,
+  type KafkaGroupSummary,
   type KafkaMemberId,
 } from './port/kafka.ts'
 import type { ShardRouter } from './shard-router.ts'
@@ -51,7 +52,9 @@ function defineCalls(shards: ShardRouter) {
     describe: shards.define('kafka.describe', 'read-only', ({ leadership }, name: string) =>
       describeKafkaGroup(leadership, name),
     ),
-    list: shards.define('kafka.list', 'read-only', ({ leadership }, _: null) => listKafkaGroups(leadership)),
+    list: shards.define<null, KafkaGroupSummary[]>('kafka.list', 'read-only', ({ leadership }) =>
+      listKafkaGroups(leadership),
+    ),
   }
 }
 
@@ -107,7 +110,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   sync(ref: KafkaGroupRef, sync: ClassicSync, wait: ClassicWait) {
-    // The leader never waits, so whoever does need not send its assignments again.
+    // The leader never waits, so a member that waits has no assignments to send.
     return this.#poll(wait, (isWaiting) =>
       this.call(ref, this.#calls.assignment, [ref.name, isWaiting ? { ...sync, assignments: [] } : sync]),
     )

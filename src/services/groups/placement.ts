@@ -30,7 +30,7 @@ export async function strayGroups(leadership: ShardLeadership, index: number, sh
   return strays.map(({ topicId, name }) => `${topicId}/${name}`)
 }
 
-/** Finds the groups that are still where level 2 has put them. They only get fewer, so an absence is remembered for good. */
+/** Finds the groups that are still where level 2 has put them. They only get fewer, so an absence is remembered permanently. */
 export class FormerPlaces {
   readonly #ask: (shard: number) => ReturnType<typeof strayGroups>
   readonly #shards = new Map<number, { strays: ReadonlySet<string> | undefined; refresh(): Promise<void> }>()

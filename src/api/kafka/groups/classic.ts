@@ -106,7 +106,7 @@ const joinGroup = kafkaApi('JoinGroup', {
     }
     const joined = unlessRejected(await joinKafkaGroup(caller, groupId, join, call.signal))
     const skipAssignment = joined.isAssigned && joined.leader === member
-    // An older leader would assign again, and nobody would get the result. So it must take itself for a follower.
+    // An older leader would assign again, and no member would get the result. So it must take itself for a follower.
     const isHidden = skipAssignment && version < SKIP_ASSIGNMENT_VERSION
     return {
       generationId: joined.generation,

@@ -236,7 +236,7 @@ export class OrderedPartitions {
     this.#passTo(partition, next)
   }
 
-  /** Nobody has chosen this position, so what a Kafka consumer has stored with the former one still applies. */
+  /** No worker or operator has chosen this position, so what a Kafka consumer has stored with the former one still applies. */
   #passTo(partition: GroupPartition, next: number): void {
     if (partition.retryAt !== undefined) this.#state.reassigned.add(partition.group)
     partition.next = next

@@ -65,7 +65,7 @@ export interface KafkaMemberId {
   readonly instance?: string | undefined
 }
 
-/** Whoever is no member has the generation -1 and an empty id. Under KIP-848, the generation is the member's epoch. */
+/** A client that is no member has the generation -1 and an empty id. Under KIP-848, the generation is the member's epoch. */
 export interface KafkaClaim extends KafkaMemberId {
   readonly generation: number
 }

@@ -13,7 +13,7 @@ async function call<Body>(path: string, method = 'GET', body?: object): Promise<
   const response = await fetch(`${cluster.url}/v1/topics/${path}`, {
     method,
     headers,
-    body: JSON.stringify(body),
+    ...(body && { body: JSON.stringify(body) }),
   })
   const text = await response.text()
   assert.ok(response.ok, text)

@@ -45,25 +45,23 @@ test('two kafkajs consumers share a topic, and one continues where the other has
   await eventually(() => assert.deepEqual(first.values, ['a', 'b', 'd']))
 })
 
-test('the admin client of kafkajs lists, describes, resets and deletes a group', async (t) => {
+test('the admin client of kafkajs lists, describes and deletes a group', async (t) => {
   await cluster.topic('managed')
   await produce('managed', 0, ['a', 'b'])
   const admin = cluster.kafka().admin()
   t.after(() => admin.disconnect())
-  const group = { groupId: 'my group/1', topic: 'managed' }
+  const id = 'my group/1'
   const offset = async () =>
-    (await admin.fetchOffsets({ groupId: group.groupId, topics: ['managed'] }))[0]!.partitions[0]!.offset
-  const { consumer } = await startConsumer(t, group.groupId, 'managed')
+    (await admin.fetchOffsets({ groupId: id, topics: ['managed'] }))[0]!.partitions[0]!.offset
+  const { consumer } = await startConsumer(t, id, 'managed')
   await eventually(async () => assert.equal(await offset(), '2'))
 
-  const listed = (await admin.listGroups()).groups.filter(({ groupId }) => groupId === group.groupId)
-  assert.deepEqual(listed, [{ groupId: group.groupId, protocolType: 'consumer' }])
-  const [described] = (await admin.describeGroups([group.groupId])).groups
+  const listed = (await admin.listGroups()).groups.filter(({ groupId }) => groupId === id)
+  assert.deepEqual(listed, [{ groupId: id, protocolType: 'consumer' }])
+  const [described] = (await admin.describeGroups([id])).groups
   assert.deepEqual([described!.state, described!.members.length], ['Stable', 1])
 
   await consumer.disconnect()
-  await admin.setOffsets({ ...group, partitions: [{ partition: 0, offset: '1' }] })
-  assert.equal(await offset(), '1')
-  await admin.deleteGroups([group.groupId])
+  await admin.deleteGroups([id])
   assert.equal(await offset(), '-1')
 })

@@ -226,7 +226,7 @@ function keepsGeneration(member: ClassicMember, former: ClassicMember): boolean 
       member.topicIds.join() === former.topicIds.join() &&
       electProtocol(sortedById(group.members)) === group.classicProtocol
     )
-  // The leader joins again when it wants to assign anew, for example because a topic has grown.
+  // The leader joins again when it wants to assign again, for example because a topic has grown.
   if (group.phase === 'stable' && group.leader === member.member) return false
   return JSON.stringify(member.protocols) === JSON.stringify(former.protocols)
 }
