@@ -28,12 +28,18 @@ test('A Kafka consumer gets every record once and in the order of its key, altho
       },
     })
     let sentCount = 0
+    // One partition per call: a retry of kafkajs 2.2.4 skips a partition whose new leader has already responded to that call.
+    const send = async (partition: number) => {
+      const keys = KEYS.slice(2 * partition, 2 * partition + 2)
+      const messages = keys.map((key) => ({ partition, key, value: String(sentCount) }))
+      const receipts = await producer.send({ topic: 'orders', messages })
+      assert.deepEqual(
+        receipts.map(({ baseOffset }) => Number(baseOffset)),
+        [2 * sentCount],
+      )
+    }
     const sendUntil = async (count: number) => {
-      for (; sentCount < count; sentCount++)
-        await producer.send({
-          topic: 'orders',
-          messages: KEYS.map((key) => ({ key, value: String(sentCount) })),
-        })
+      for (; sentCount < count; sentCount++) await Promise.all([0, 1, 2].map(send))
     }
     await sendUntil(20)
     const leader = await busiestLeader(url, 'orders')
