@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { TestContext } from 'node:test'
 
 const made = new Set<string>()
 let isAwaitingExit = false
@@ -10,7 +9,7 @@ let isAwaitingExit = false
  * Creates a folder that is removed after the test. Hooks run in registration order, so a broker may still write to it
  * or recreate it at that time. Any leftovers are removed when the process exits.
  */
-export function tempDir(t: Pick<TestContext, 'after'>): string {
+export function tempDir(t: { after(hook: () => void): void }): string {
   const path = mkdtempSync(join(tmpdir(), 'synod-test-'))
   made.add(path)
   if (!isAwaitingExit) process.once('exit', () => made.forEach(remove))
