@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { groupRange, INDEX_TAG } from '../../src/replication/storage/keys.ts'
 import { flipText, putFlipped } from '../support/flip.ts'
-import { highWatermark, partitionOn, withTopic } from './with-topic.ts'
+import { highWatermark, withTopic } from './with-topic.ts'
 
 /** Applied state has reached the index, so that a start reads no entry of it. */
 const SETTLED_MS = 1_000

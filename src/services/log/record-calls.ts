@@ -102,22 +102,6 @@ export function defineRecordCalls(
   disk: { readonly refusesWrites: boolean },
   scanner: Scanner,
 ) {
-  const defineTrim = (name: string, isExact: boolean) =>
-    calls.define({
-      name,
-      request: jsonCodec(z.int().nonnegative()),
-      reply: jsonCodec<number>(),
-      effect: () => 'idempotent',
-      async run(beforeOffset, { group, timeoutMs }) {
-        const partition = registry.leading(group, Partition)
-        // A new leader may not have applied its whole log yet.
-        if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
-        return mapDamage(
-          partition.trim(beforeOffset, timeoutMs, isExact),
-          `The batch at offset ${beforeOffset} cannot be found`,
-        )
-      },
-    })
   return {
     append: calls.define({
       name: 'append',
@@ -176,9 +160,28 @@ export function defineRecordCalls(
       effect: () => 'idempotent',
       run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),
-    trim: defineTrim('trim', false),
-    trimExactly: defineTrim('trim-exactly', true),
+    trim: defineTrim(calls, registry, false),
+    trimExactly: defineTrim(calls, registry, true),
   }
+}
+
+/** Brokers below feature level 3 know only the call that rounds down. */
+function defineTrim(calls: CallTable, registry: Registry, isExact: boolean) {
+  return calls.define({
+    name: isExact ? 'trim-exactly' : 'trim',
+    request: jsonCodec(z.int().nonnegative()),
+    reply: jsonCodec<number>(),
+    effect: () => 'idempotent',
+    async run(beforeOffset, { group, timeoutMs }) {
+      const partition = registry.leading(group, Partition)
+      // A new leader may not have applied its whole log yet.
+      if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
+      return mapDamage(
+        partition.trim(beforeOffset, timeoutMs, isExact),
+        `The batch at offset ${beforeOffset} cannot be found`,
+      )
+    },
+  })
 }
 
 /** The lowest high watermark with which a replica may serve a read. */

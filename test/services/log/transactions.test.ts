@@ -28,7 +28,8 @@ const offsetsIn = ({ batches }: ReadResult, from = 0) =>
 
 /** The test is the coordinator. Calls go through a follower, if there is one. */
 async function open(t: TestContext, config: Partial<TopicConfig> = {}, options: ClusterOptions = {}) {
-  const { cluster, topic, leader, follower = leader } = await withTopic(t, options, config)
+  const { cluster, topic, leader, followers } = await withTopic(t, options, config)
+  const follower = followers[0] ?? leader
   const log = (at = follower) => cluster.ports(at).log
   const partition = (at = cluster.leaderOf(topic)) => partitionOn(cluster, at, topic)
   const append = (records: AppendRequest['records'], more: Partial<AppendRequest> = {}) =>

@@ -7,7 +7,7 @@ import type { LogStore, BatchLocation } from '../../../replication/storage/log-s
 import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/committed-batch.ts'
-import { isOversized, splitBatch } from '../records/record-batch.ts'
+import { isOversized, splitBatch } from '../records/batch-parts.ts'
 import { takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'

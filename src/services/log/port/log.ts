@@ -13,7 +13,8 @@ export interface Log {
    * Stores all records atomically, and resolves when a majority has them on disk.
    * Errors after which nothing is stored: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded', 'draining',
    * 'producer-fenced', 'sequence-gap' {expectedSeq}, 'idempotency-key-reused', 'offset-mismatch' {highWatermark},
-   * 'topic-closed', 'topic-deleted'. A Kafka producer that is unknown gets 'sequence-gap' without `expectedSeq`. After 'outcome-unknown' the records may be stored.
+   * 'topic-closed', 'topic-deleted'. A Kafka producer that is unknown gets 'sequence-gap' without `expectedSeq`.
+   * After 'outcome-unknown' the records may be stored.
    */
   append(request: AppendRequest): Promise<AppendReceipt>
   /**

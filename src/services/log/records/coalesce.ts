@@ -1,6 +1,7 @@
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import type { Waiting } from '../../../replication/replica/proposals.ts'
-import { BATCH_FIXED_BYTES, isPlainBatch, joinBatches, RECORDS_PER_BATCH_MAX } from './record-batch.ts'
+import { joinBatches } from './batch-parts.ts'
+import { BATCH_FIXED_BYTES, isPlainBatch, RECORDS_PER_BATCH_MAX } from './record-batch.ts'
 import type { AppliedBatch } from './record-machine.ts'
 
 /** An entry is read and sent as a whole, so coalescing stops at this size. */

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
@@ -10,8 +11,8 @@ import {
   type Decision,
   type ProducerState,
 } from './producers.ts'
-import { contentChecksum, eachRecord, hasUnknownFlag, peekBatch, type BatchHeader } from './record-batch.ts'
-import { checkRecordEncoding, MalformedBatchError } from './record-codec.ts'
+import { eachRecord, hasUnknownFlag, peekBatch, type BatchHeader } from './record-batch.ts'
+import { checkRecordEncoding, hasHeaders, MalformedBatchError } from './record-codec.ts'
 
 /** The parts of a batch that the state machine needs. */
 export interface OfferedBatch extends BatchHeader {
@@ -49,6 +50,25 @@ export function readOffered(body: Uint8Array): OfferedBatch {
     highestMs,
     hasUntimed,
   }
+}
+
+/**
+ * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
+ * ignores the case of header names: proxies change it, and so do brokers below feature level 2.
+ */
+export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
+  const bytes = asBuffer(body)
+  let folded: Buffer | undefined
+  const foldName = (start: number, end: number): void => {
+    for (let at = start; at < end; at++) {
+      const byte = bytes[at]!
+      if (byte >= 0x41 && byte <= 0x5a) (folded ??= Buffer.from(bytes))[at] = byte | 0x20
+    }
+  }
+  eachRecord(bytes, header, (start, end) => {
+    if (hasHeaders(bytes, start)) checkRecordEncoding(bytes, start, end, foldName)
+  })
+  return crc32((folded ?? bytes).subarray(header.contentStart))
 }
 
 /** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */

@@ -104,7 +104,7 @@ export class PartitionTransactions {
     this.#gapsBelow.raise(held.end)
   }
 
-  /** No reader gets the appended batches below this offset any more. */
+  /** Readers no longer get the appended batches below this offset. */
   forgetBelow(offset: number): void {
     for (const [producerId, spans] of this.#abortedByProducer) {
       const goneCount = firstIndex(spans, ({ end }) => end > offset)

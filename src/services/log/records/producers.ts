@@ -1,11 +1,12 @@
 import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
-import { seqAfter } from './record-batch.ts'
 import { StateTable } from './state-table.ts'
 
 /** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
 export const PRODUCERS_MAX = 10_000
 /** Batches remembered per producer, and thus the number that a producer may have in flight. */
 export const REMEMBERED_BATCHES_MAX = 5
+/** The sequence numbers of a Kafka producer wrap here. */
+const KAFKA_SEQ_LIMIT = 2 ** 31
 
 /** Sequence numbers count records, and both ends are inclusive. With gaps, a whole batch has one number. */
 interface RememberedBatch {
@@ -129,6 +130,14 @@ function decideWithGaps(state: ProducerState, claim: ProducerClaim): Decision {
   const same = batches.find((batch) => batch.firstSeq === claim.seq && batch.checksum === claim.checksum)
   if (same === undefined) return { kind: 'sequence-passed', lastSeq }
   return { kind: 'duplicate', baseOffset: same.baseOffset, recordCount, appendedAtMs: same.appendedAtMs }
+}
+
+/** The sequence number that comes `count` records after `seq`. */
+export function seqAfter(
+  { seq, isKafka }: { readonly seq: number; readonly isKafka?: boolean | undefined },
+  count: number,
+): number {
+  return isKafka === true ? (seq + count) % KAFKA_SEQ_LIMIT : seq + count
 }
 
 /** Whether a claim that is not fenced comes after all that the producer has sent, so that it cannot be a retry. */

@@ -1,5 +1,4 @@
 import { Buffer, isUtf8 } from 'node:buffer'
-import { crc32 } from 'node:zlib'
 import { asBuffer, readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -12,7 +11,6 @@ import {
 import type { Marker, TransactionRef } from '../port/transaction.ts'
 import {
   checkRecordEncoding,
-  hasHeaders,
   readUint53,
   recordLength,
   requireForm,
@@ -22,11 +20,6 @@ import {
 
 /** A batch with more records is long. Readers get it in parts, so none of them decodes or sends more at once. */
 export const RECORDS_PER_BATCH_MAX = 1_000
-/** Readers get a larger batch in parts too. A part ends with the record that reaches `PART_BYTES`. */
-const WHOLE_BYTES_MAX = 5 * 1024 * 1024
-const PART_BYTES = 1024 * 1024
-/** The sequence numbers of a Kafka producer wrap here. */
-export const KAFKA_SEQ_LIMIT = 2 ** 31
 /** Bytes of UTF-8. */
 export const PRODUCER_ID_BYTES_MAX = 64
 export const IDEMPOTENCY_KEY_BYTES_MAX = 255
@@ -62,7 +55,7 @@ const WITH_GAPS = 8
 export const SPARSE = 16
 export const SPARSE_ROW_BYTES = 16
 /** Feature level 3. */
-const LONG = 32
+export const LONG = 32
 /** Only together with `BY_PRODUCER`. Feature level 3. */
 const BY_KAFKA_RULES = 64
 /** Feature level 3. */
@@ -275,68 +268,6 @@ export function recordCountOf(body: Uint8Array): number {
   return body[1]! & LONG ? readU32(body, BATCH_FIXED_BYTES) : readU16(body, COUNT_AT)
 }
 
-/** Whether readers get the batch in parts. No request over HTTP has that many records or bytes. */
-export function isOversized(body: Uint8Array): boolean {
-  return (body[1]! & LONG) !== 0 || body.length > WHOLE_BYTES_MAX
-}
-
-/** Copies the records into smaller batches. Their sequence numbers are those of their own first records. */
-export function splitBatch(body: Uint8Array): Buffer[] {
-  const bytes = asBuffer(body)
-  const { appendedAtMs, recordCount, idempotency, transaction, contentStart } = peekBatch(bytes)
-  const producer = idempotency?.kind === 'producer' && idempotency.gaps !== true ? idempotency : undefined
-  const parts: Buffer[] = []
-  let start = contentStart + 4 * recordCount
-  for (let [first, end] = [0, 0]; first < recordCount; first = end) {
-    const last = Math.min(first + RECORDS_PER_BATCH_MAX, recordCount)
-    let size = 0
-    while (end < last && size < PART_BYTES) size += readU32(bytes, contentStart + 4 * end++)
-    const own = producer && { ...producer, seq: seqAfter(producer, first) }
-    const part = startBatch(
-      { appendedAtMs, idempotency: own, expectedOffset: undefined, transaction },
-      end - first,
-      size,
-    )
-    bytes.copy(part, part.length - size - 4 * (end - first), contentStart + 4 * first, contentStart + 4 * end)
-    start += bytes.copy(part, part.length - size, start, start + size)
-    parts.push(part)
-  }
-  return parts
-}
-
-/** The sequence number that comes `count` records after `seq`. */
-export function seqAfter(
-  { seq, isKafka }: { readonly seq: number; readonly isKafka?: boolean | undefined },
-  count: number,
-): number {
-  return isKafka === true ? (seq + count) % KAFKA_SEQ_LIMIT : seq + count
-}
-
-/** Concatenates plain batches in order. Together they must fit the limits of one batch. */
-export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
-  const sources = bodies.map(asBuffer)
-  let recordCount = 0
-  let total = BATCH_FIXED_BYTES
-  for (const source of sources) {
-    recordCount += recordCountOf(source)
-    total += source.length - BATCH_FIXED_BYTES
-  }
-  invariant(
-    recordCount <= RECORDS_PER_BATCH_MAX && total <= BATCH_BYTES_MAX,
-    'A joined batch is within the bounds.',
-  )
-  const body = Buffer.allocUnsafe(total)
-  let lengthsAt = writeFixedHeader(body, 0, 0, recordCount)
-  let at = lengthsAt + 4 * recordCount
-  for (const source of sources) {
-    invariant(isPlainBatch(source), 'Only plain batches are joined.')
-    const recordsAt = BATCH_FIXED_BYTES + 4 * recordCountOf(source)
-    for (let from = BATCH_FIXED_BYTES; from < recordsAt; from++) body[lengthsAt++] = source[from]!
-    at += source.copy(body, at, recordsAt)
-  }
-  return body
-}
-
 /** Returns the position after it. */
 export function writeFixedHeader(
   body: Buffer,
@@ -471,25 +402,6 @@ export function checkBatch(body: Uint8Array): BatchHeader {
   const header = peekBatch(bytes)
   eachRecord(bytes, header, (start, end) => checkRecordEncoding(bytes, start, end))
   return header
-}
-
-/**
- * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
- * ignores the case of header names: proxies change it, and so do brokers below feature level 2.
- */
-export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
-  const bytes = asBuffer(body)
-  let folded: Buffer | undefined
-  const foldName = (start: number, end: number): void => {
-    for (let at = start; at < end; at++) {
-      const byte = bytes[at]!
-      if (byte >= 0x41 && byte <= 0x5a) (folded ??= Buffer.from(bytes))[at] = byte | 0x20
-    }
-  }
-  eachRecord(bytes, header, (start, end) => {
-    if (hasHeaders(bytes, start)) checkRecordEncoding(bytes, start, end, foldName)
-  })
-  return crc32((folded ?? bytes).subarray(header.contentStart))
 }
 
 /** Reads only the fixed header. Throws `MalformedBatchError` if that is invalid. */

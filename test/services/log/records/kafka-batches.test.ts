@@ -17,12 +17,11 @@ import {
   afterAppend,
   PRODUCERS_MAX,
 } from '../../../../src/services/log/records/producers.ts'
+import { isOversized, splitBatch } from '../../../../src/services/log/records/batch-parts.ts'
 import {
   encodeBatch,
   encodeMarker,
-  isOversized,
   peekBatch,
-  splitBatch,
   type BatchDraft,
 } from '../../../../src/services/log/records/record-batch.ts'
 import { RecordMachine } from '../../../../src/services/log/records/record-machine.ts'

@@ -9,9 +9,9 @@ import {
   type RecordDraft,
 } from '../../../../src/services/log/port/record.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
+import { contentChecksum } from '../../../../src/services/log/records/duplicates.ts'
 import {
   checkBatch,
-  contentChecksum,
   encodeBatch,
   IDEMPOTENCY_KEY_BYTES_MAX,
   peekBatch,
