@@ -746,8 +746,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -801,8 +803,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -1290,7 +1294,9 @@ components:
         name:
           type: string
         base64:
-          type: string
+          type:
+            - string
+            - "null"
       required:
         - name
         - base64
@@ -1870,8 +1876,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -2316,8 +2324,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:

@@ -487,8 +487,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -1129,8 +1131,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -1757,8 +1761,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -1849,8 +1855,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -1895,7 +1903,9 @@ components:
         name:
           type: string
         base64:
-          type: string
+          type:
+            - string
+            - "null"
       required:
         - name
         - base64
@@ -3164,8 +3174,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -3320,8 +3332,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -3772,8 +3786,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -4793,8 +4809,10 @@ components:
         headers:
           type: object
           additionalProperties:
-            type: string
-          description: Names keep their case.
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
           example:
             trace: abc
         headersBase64:
@@ -7145,9 +7163,15 @@ components:
     Record-Headers-Base64:
       schema:
         type: string
-        description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+        description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. A name that is no token is percent-encoded, and a name alone has a null value.
       required: false
-      description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+      description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. A name that is no token is percent-encoded, and a name alone has a null value.
+    Record-Omitted:
+      schema:
+        type: string
+        description: "`key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them."
+      required: false
+      description: "`key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them."
     Synod-Lost:
       schema:
         type: string
@@ -7960,6 +7984,8 @@ paths:
               $ref: "#/components/headers/Record-Key-Base64"
             Record-Headers-Base64:
               $ref: "#/components/headers/Record-Headers-Base64"
+            Record-Omitted:
+              $ref: "#/components/headers/Record-Omitted"
             Record-Slot:
               schema:
                 type: string
@@ -8114,6 +8140,8 @@ paths:
               $ref: "#/components/headers/Record-Key-Base64"
             Record-Headers-Base64:
               $ref: "#/components/headers/Record-Headers-Base64"
+            Record-Omitted:
+              $ref: "#/components/headers/Record-Omitted"
           content:
             application/octet-stream:
               schema:
@@ -8875,6 +8903,8 @@ paths:
               $ref: "#/components/headers/Record-Key-Base64"
             Record-Headers-Base64:
               $ref: "#/components/headers/Record-Headers-Base64"
+            Record-Omitted:
+              $ref: "#/components/headers/Record-Omitted"
             Record-Tombstone:
               schema:
                 type: string

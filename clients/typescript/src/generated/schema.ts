@@ -1619,13 +1619,13 @@ export interface components {
             /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description More headers, with values of any bytes in base64. */
             headersBase64?: {
@@ -2010,13 +2010,13 @@ export interface components {
             /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description The headers whose values are not UTF-8, in base64. */
             headersBase64?: {
@@ -2366,13 +2366,13 @@ export interface components {
             /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description More headers, with values of any bytes in base64. */
             headersBase64?: {
@@ -2443,13 +2443,13 @@ export interface components {
             /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description The headers whose values are not UTF-8, in base64. */
             headersBase64?: {
@@ -2475,7 +2475,7 @@ export interface components {
         };
         ListedHeader: {
             name: string;
-            base64: string;
+            base64: string | null;
         };
         /** @description The state of the cluster. It is the first event, and is sent again whenever it changes. */
         SnapshotEvent: {
@@ -3299,13 +3299,13 @@ export interface components {
             /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description More headers, with values of any bytes in base64. */
             headersBase64?: {
@@ -3418,13 +3418,13 @@ export interface components {
             /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description The headers whose values are not UTF-8, in base64. */
             headersBase64?: {
@@ -3711,13 +3711,13 @@ export interface components {
             /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description The headers whose values are not UTF-8, in base64. */
             headersBase64?: {
@@ -4352,13 +4352,13 @@ export interface components {
             /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names keep their case.
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
              * @example {
              *       "trace": "abc"
              *     }
              */
             headers?: {
-                [key: string]: string;
+                [key: string]: string | null;
             };
             /** @description The headers whose values are not UTF-8, in base64. */
             headersBase64?: {
@@ -5586,8 +5586,10 @@ export interface components {
         "Record-Key": string;
         /** @description Replaces Record-Key if the key is not UTF-8. */
         "Record-Key-Base64": string;
-        /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
+        /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. A name that is no token is percent-encoded, and a name alone has a null value. */
         "Record-Headers-Base64": string;
+        /** @description `key`, `headers` or both, if a Kafka producer gave more than fits here. A page has them. */
+        "Record-Omitted": string;
         /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
         "Synod-Lost": string;
         /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
@@ -6218,6 +6220,7 @@ export interface operations {
                     "Record-Key": components["headers"]["Record-Key"];
                     "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
                     "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
+                    "Record-Omitted": components["headers"]["Record-Omitted"];
                     /** @description The Paxos slot that holds the record. */
                     "Record-Slot"?: string;
                     "Record-Ballot": components["headers"]["Record-Ballot"];
@@ -6331,6 +6334,7 @@ export interface operations {
                     "Record-Key": components["headers"]["Record-Key"];
                     "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
                     "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
+                    "Record-Omitted": components["headers"]["Record-Omitted"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6924,6 +6928,7 @@ export interface operations {
                     "Record-Key": components["headers"]["Record-Key"];
                     "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
                     "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
+                    "Record-Omitted": components["headers"]["Record-Omitted"];
                     /** @description `true` if the record has no value. */
                     "Record-Tombstone"?: string;
                     [name: string]: unknown;
