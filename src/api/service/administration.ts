@@ -22,7 +22,7 @@ type Work<Result> = (by: Author, note: (fields: object) => void) => Promise<Resu
  * The changes of one request that may hold many. Each is authorized, charged and recorded as its own HTTP request would be.
  * A dry run records nothing.
  */
-export class Administration {
+export class AdminRequest {
   readonly #caller: Caller
   readonly #isDryRun: boolean
   #caughtUp: Promise<void> | undefined

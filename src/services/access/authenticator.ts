@@ -5,7 +5,7 @@ import type { Issuer, Jwts } from './issuers.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
 import { principalOf } from './rules.ts'
-import { isProven, type ScramProof } from './scram.ts'
+import { isScramProven, type ScramProof } from './scram.ts'
 import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
 import {
   LOGIN_LENGTH_MAX,
@@ -178,7 +178,7 @@ export class Authenticator {
   #ofScram({ scram }: PresentedCredentials): Principal | undefined {
     if (scram === undefined) return undefined
     const key = this.#options.credentials().key(scram.keyId)
-    if (isProven(key?.scram, scram)) return this.#ofKey(key!)
+    if (isScramProven(key?.scram, scram)) return this.#ofKey(key!)
     throw new SynodError(
       'unauthenticated',
       'The user name and the password do not belong to a key of this cluster.',

@@ -39,7 +39,7 @@ export function scramVerifiers(id: string, text: string): ScramVerifiers {
   return { sha256: verifier('sha256'), sha512: verifier('sha512') }
 }
 
-export function isProven(
+export function isScramProven(
   verifiers: ScramVerifiers | undefined,
   { algorithm, messages, proof }: ScramProof,
 ): boolean {

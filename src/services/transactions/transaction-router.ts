@@ -9,7 +9,7 @@ import type { Call } from '../../replication/routing/call.ts'
 import { ignoreExpected } from '../groups/coordinator/errors.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import { TRANSACTION_CALL_MS } from './coordinator.ts'
-import type { Granted, ProducerCommand, Verdict } from './machine/commands.ts'
+import type { ProducerGrant, ProducerCommand, Verdict } from './machine/commands.ts'
 import { ID_PREFIX } from './machine/id-table.ts'
 import type {
   BeginRequest,
@@ -229,7 +229,7 @@ function refOf({ producerId, serial }: TransactionRef): TransactionRef {
   return { producerId, serial }
 }
 
-function accept(verdict: Verdict): Granted {
+function accept(verdict: Verdict): ProducerGrant {
   if (typeof verdict === 'string') throw refusalError(verdict)
   return verdict
 }

@@ -5,7 +5,7 @@ import { groupId } from '../../../src/base/ids.ts'
 import { ENTRY_KIND } from '../../../src/replication/replica/state-machine.ts'
 import { stampEntry, writeCommands } from '../../../src/replication/shards/command-entries.ts'
 import type {
-  Granted,
+  ProducerGrant,
   TransactionCommand,
   Verdict,
 } from '../../../src/services/transactions/machine/commands.ts'
@@ -73,9 +73,9 @@ class TestShard {
   }
 }
 
-function accepted(verdict: Verdict): Granted {
+function accepted(verdict: Verdict): ProducerGrant {
   assert.equal(typeof verdict, 'object', JSON.stringify(verdict))
-  return verdict as Granted
+  return verdict as ProducerGrant
 }
 
 function atLastEpoch() {

@@ -1,4 +1,4 @@
-import type { Administration } from '../../service/administration.ts'
+import type { AdminRequest } from '../../service/administration.ts'
 import type { KafkaCall } from '../handler.ts'
 import type { ConfigEdit, CONFIG_TYPE } from './config-values.ts'
 
@@ -17,7 +17,7 @@ export interface ConfigEntry {
 /** A request about settings. */
 export interface ConfigRequest {
   readonly call: KafkaCall
-  readonly admin: Administration
+  readonly admin: AdminRequest
 }
 
 export interface ConfigChange {

@@ -1,4 +1,4 @@
-import { Administration } from '../../service/administration.ts'
+import { AdminRequest } from '../../service/administration.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KafkaError, type ErrorScope, type KafkaFailure } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
@@ -56,7 +56,7 @@ const describeConfigs = kafkaApi('DescribeConfigs', {
   async handle(request, call) {
     if (request.resources.length > DESCRIBED_MAX)
       throw new KafkaError('POLICY_VIOLATION', `Ask for at most ${DESCRIBED_MAX} resources at once.`)
-    const admin = new Administration(call.caller)
+    const admin = new AdminRequest(call.caller)
     const results = await eachResource(call, request.resources, async (resource, asked) => {
       const wanted = new Set(asked.configurationKeys)
       const entries = await resource.describe(asked.resourceName, { call, admin })
@@ -88,7 +88,7 @@ function alterApi(name: 'AlterConfigs' | 'IncrementalAlterConfigs') {
   return kafkaApi(name, {
     scope: 'topic',
     async handle({ resources, validateOnly }, call) {
-      const admin = new Administration(call.caller, { isDryRun: validateOnly })
+      const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
       const replacesAll = name === 'AlterConfigs'
       const responses = await eachResource(call, resources, (resource, { resourceName, configs }) => {
         // In the older API, a setting without a value is as good as omitted.
@@ -107,7 +107,7 @@ const listConfigResources = kafkaApi('ListConfigResources', {
   async handle({ resourceTypes }, call) {
     // Version 0 lists only subscriptions to metrics.
     const types = new Set(resourceTypes.length > 0 || call.version === 0 ? resourceTypes : RESOURCES.keys())
-    const request = { call, admin: new Administration(call.caller) }
+    const request = { call, admin: new AdminRequest(call.caller) }
     const lists = [...types].map(async (resourceType) => {
       if (EMPTY_TYPES.includes(resourceType)) return []
       const names = await RESOURCES.get(resourceType)?.resource.list(request)

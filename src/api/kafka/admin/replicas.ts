@@ -1,5 +1,5 @@
 import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
-import { Administration } from '../../service/administration.ts'
+import { AdminRequest } from '../../service/administration.ts'
 import { findPartition, visibleTopics } from '../../service/topics.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { KafkaError } from '../wire/errors.ts'
@@ -17,14 +17,9 @@ interface AskedPartition {
 async function eachPartition<Asked extends AskedPartition>(
   call: KafkaCall,
   asked: readonly Asked[],
-  work: (
-    topic: Topic,
-    placement: PartitionPlacement,
-    admin: Administration,
-    asked: Asked,
-  ) => Promise<unknown>,
+  work: (topic: Topic, placement: PartitionPlacement, admin: AdminRequest, asked: Asked) => Promise<unknown>,
 ): Promise<[name: string, (ItemResult & AskedPartition)[]][]> {
-  const admin = new Administration(call.caller)
+  const admin = new AdminRequest(call.caller)
   const keyOf = ({ name, partition }: Asked) => `${partition} ${name}`
   const results = await eachItem(call, asked, keyOf, async (each) => {
     const topic = await admin.topic(each.name)
@@ -112,7 +107,7 @@ const alterReassignments = kafkaApi('AlterPartitionReassignments', {
   reject: (_request, failure) => failure,
 })
 
-async function cancelMove({ change }: PartitionPlacement, admin: Administration, { caller }: KafkaCall) {
+async function cancelMove({ change }: PartitionPlacement, admin: AdminRequest, { caller }: KafkaCall) {
   if (change === undefined)
     throw new KafkaError('NO_REASSIGNMENT_IN_PROGRESS', 'The partition is not being moved.')
   const operation = await caller.ports.operations.find(change.operation)

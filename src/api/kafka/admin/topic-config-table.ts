@@ -25,7 +25,7 @@ export interface TopicConfigRow {
 }
 
 /** Kafka's default for `max.message.bytes` is 1 MiB plus this much. */
-export const BATCH_OVERHEAD_BYTES = 12
+export const BATCH_PREFIX_BYTES = 12
 
 const int = (min: number) => wholeConfig('int', min)
 const long = (min: number) => wholeConfig('long', min)
@@ -118,7 +118,7 @@ export const TOPIC_CONFIGS: ReadonlyMap<string, TopicConfigRow> = new Map(
     'max.message.bytes': {
       kind: int(0),
       read: ({ config }) =>
-        String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_OVERHEAD_BYTES),
+        String(Math.max(config.recordBytesMax, TOPIC_SETTINGS.recordBytesMax.default) + BATCH_PREFIX_BYTES),
     },
     'message.timestamp.type': {
       kind: wordConfig('string', 'CreateTime', 'LogAppendTime'),

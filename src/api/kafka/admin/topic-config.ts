@@ -1,7 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TOPIC_CONFIG, TOPIC_SETTINGS, type TopicConfig } from '../../../base/topic-settings.ts'
 import { editConfigs, type ConfigEdit, type ConfigValues } from './config-values.ts'
-import { BATCH_OVERHEAD_BYTES, TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
+import { BATCH_PREFIX_BYTES, TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
 
 // Translates between Kafka's settings of a topic and Synod's (DESIGN.md#settings).
 
@@ -73,7 +73,7 @@ export function editTopicConfig(
 function configOf(all: ConfigValues, { replicationFactor }: TopicShape): Record<string, unknown> {
   // A small limit on batches must not limit records, which may arrive compressed.
   const { default: usual, max } = TOPIC_SETTINGS.recordBytesMax
-  const recordBytes = Number(all.get('max.message.bytes') ?? 0) - BATCH_OVERHEAD_BYTES
+  const recordBytes = Number(all.get('max.message.bytes') ?? 0) - BATCH_PREFIX_BYTES
   const config: Record<string, unknown> = { recordBytesMax: Math.min(max, Math.max(usual, recordBytes)) }
   for (const [name, row] of TOPIC_CONFIGS) {
     const value = all.get(name)

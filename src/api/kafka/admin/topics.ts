@@ -11,7 +11,7 @@ import {
   TOPIC_NAME_HINT,
 } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
-import { Administration } from '../../service/administration.ts'
+import { AdminRequest } from '../../service/administration.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
 import { NO_UUID } from '../wire/codec.ts'
@@ -29,7 +29,7 @@ const UNSET = -1
 const createTopics = kafkaApi('CreateTopics', {
   scope: 'topic',
   async handle({ topics, validateOnly }, call) {
-    const admin = new Administration(call.caller, { isDryRun: validateOnly })
+    const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
     const results = await eachItem(call, topics, nameOf, (asked) => create(asked, admin, call))
     await admin.finish()
     return { topics: results.map(([{ name }, result]) => ({ name, ...result })) }
@@ -37,7 +37,7 @@ const createTopics = kafkaApi('CreateTopics', {
   reject: ({ topics }, failure) => ({ topics: topics.map(({ name }) => ({ name, ...failure })) }),
 })
 
-async function create(asked: AskedTopic, admin: Administration, call: KafkaCall) {
+async function create(asked: AskedTopic, admin: AdminRequest, call: KafkaCall) {
   const { caller } = call
   const { name } = asked
   caller.authorize({ rule: 'manage', topic: name })
@@ -125,7 +125,7 @@ export function assignedBrokersOf(
 const createPartitions = kafkaApi('CreatePartitions', {
   scope: 'topic',
   async handle({ topics, validateOnly }, call) {
-    const admin = new Administration(call.caller, { isDryRun: validateOnly })
+    const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
     const results = await eachItem(call, topics, nameOf, (asked) => grow(asked, admin, call))
     await admin.finish()
     return { results: results.map(([{ name }, result]) => ({ name, ...result })) }
@@ -135,7 +135,7 @@ const createPartitions = kafkaApi('CreatePartitions', {
 
 async function grow(
   { name, count, assignments }: Request<'CreatePartitions'>['topics'][number],
-  admin: Administration,
+  admin: AdminRequest,
   call: KafkaCall,
 ): Promise<void> {
   call.caller.authorize({ rule: 'manage', topic: name })
@@ -161,7 +161,7 @@ type DoomedTopic = Request<'DeleteTopics'>['topics'][number]
 const deleteTopics = kafkaApi('DeleteTopics', {
   scope: 'topic',
   async handle(request, call) {
-    const admin = new Administration(call.caller)
+    const admin = new AdminRequest(call.caller)
     const keyOf = ({ name, topicId }: DoomedTopic) => `${topicId} ${name}`
     const results = await eachItem(call, doomedTopics(request), keyOf, (asked) => remove(asked, admin, call))
     await admin.finish()
@@ -176,7 +176,7 @@ function doomedTopics({ topics, topicNames }: Request<'DeleteTopics'>): DoomedTo
   return [...topics, ...topicNames.map((name) => ({ name, topicId: NO_UUID }))]
 }
 
-async function remove({ name, topicId }: DoomedTopic, admin: Administration, { caller }: KafkaCall) {
+async function remove({ name, topicId }: DoomedTopic, admin: AdminRequest, { caller }: KafkaCall) {
   if ((name === null) === (topicId === NO_UUID))
     throw new KafkaError('INVALID_REQUEST', 'Name a topic either by its name or by its id.')
   if (name !== null) return { topicId: kafkaTopicId(caller, await admin.deleteTopic(name)) }

@@ -1,5 +1,5 @@
 import type { Topic } from '../../../base/topic.ts'
-import { Administration } from '../../service/administration.ts'
+import { AdminRequest } from '../../service/administration.ts'
 import type { Caller } from '../../service/caller.ts'
 import { lookUpBound, lookUpTimestamp } from '../../service/read/offset-lookup.ts'
 import { kafkaApi } from '../handler.ts'
@@ -131,5 +131,5 @@ async function trim(
   if (offset < TRIM_TO_END || !Number.isSafeInteger(offset))
     throw new KafkaError('OFFSET_OUT_OF_RANGE', `${offset} is not an offset.`)
   const beforeOffset = offset === TRIM_TO_END ? await lookUpBound(caller, topic, partition, 'latest') : offset
-  return { lowWatermark: await new Administration(caller).trim(topic, partition, beforeOffset) }
+  return { lowWatermark: await new AdminRequest(caller).trim(topic, partition, beforeOffset) }
 }

@@ -74,7 +74,7 @@ export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind'
 }
 
 /** The id's producer after the command, and the serial of its latest transaction. */
-export interface Granted extends ProducerEpoch, TransactionRef {
+export interface ProducerGrant extends ProducerEpoch, TransactionRef {
   /** Only from `begin`: the transaction has committed before. */
   readonly receipts?: string | undefined
 }
@@ -91,4 +91,4 @@ export type RefusalCause =
   | 'no-room'
   | 'too-many-participants'
 
-export type Verdict = Granted | RefusalCause
+export type Verdict = ProducerGrant | RefusalCause

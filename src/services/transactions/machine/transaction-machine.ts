@@ -14,7 +14,7 @@ import {
   type BeginCommand,
   type EndCommand,
   type EnlistCommand,
-  type Granted,
+  type ProducerGrant,
   type InitCommand,
   type RefusalCause,
   type TransactionCommand,
@@ -284,13 +284,13 @@ export class TransactionMachine implements StateMachine<AppliedCommands> {
     return true
   }
 
-  #save(state: IdState): Granted {
+  #save(state: IdState): ProducerGrant {
     this.#ids.set(state.id, { ...state, usedAtMs: this.#wallMs })
     return granted(state)
   }
 }
 
-function granted({ producerId, epoch, serial }: IdState): Granted {
+function granted({ producerId, epoch, serial }: IdState): ProducerGrant {
   return { producerId, epoch, serial }
 }
 
