@@ -11,11 +11,15 @@ import { isKafkaRejection, type KafkaRejection } from '../../../services/groups/
 import type { GroupPosition } from '../../../services/groups/port/status.ts'
 import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
+import { retryFor } from '../log-reads.ts'
 import { findTopic } from '../topics.ts'
 import { findKafkaGroup } from './kafka-admin.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
+
+/** Kafka keeps the settings of groups at its controller, so its clients do not retry them while a shard has no leader. */
+const SETTINGS_WAIT_MS = 15_000
 
 /** It leaves out the topics that the caller may not see. Errors: those of `findKafkaGroup`. */
 export async function describeConsumerGroup(caller: Caller, name: string, protocol: ConsumerProtocol) {
@@ -91,7 +95,7 @@ export async function deleteShareQueue(caller: Caller, name: string, topic: Topi
 
 /** Errors: those of `findKafkaGroup`. */
 export async function readKafkaSettings(caller: Caller, name: string): Promise<KafkaGroupSettings> {
-  await findKafkaGroup(caller, name)
+  await retryFor(SETTINGS_WAIT_MS, caller.options.timers, () => findKafkaGroup(caller, name))
   return (await caller.ports.kafkaConsumers.lookUp(kafkaGroupRef(caller, name))).settings
 }
 
