@@ -7,7 +7,7 @@ import type { ConfigEntry, ConfigResource } from './config-resource.ts'
 import { CONFIG_TYPE } from './config-values.ts'
 import { eachItem } from './each-item.ts'
 import { GROUP_RESOURCE } from './group-resource.ts'
-import { TOPIC_RESOURCE } from './topic-resource.ts'
+import { checkDescribedCount, TOPIC_RESOURCE } from './topic-resource.ts'
 
 /** By Kafka's number for the type of a resource. */
 const RESOURCES = new Map<number, { readonly resource: ConfigResource; readonly scope: ErrorScope }>([
@@ -17,8 +17,6 @@ const RESOURCES = new Map<number, { readonly resource: ConfigResource; readonly 
 ])
 /** Synod has no loggers of brokers and no subscriptions to clients' metrics. */
 const EMPTY_TYPES = [8, 16]
-/** A topic has about 40 settings, and the response is encoded at once. */
-const DESCRIBED_MAX = 5_000
 
 interface Named {
   readonly resourceType: number
@@ -54,8 +52,7 @@ function rejectAll(resources: readonly Named[], failure: KafkaFailure) {
 const describeConfigs = kafkaApi('DescribeConfigs', {
   scope: 'topic',
   async handle(request, call) {
-    if (request.resources.length > DESCRIBED_MAX)
-      throw new KafkaError('POLICY_VIOLATION', `Ask for at most ${DESCRIBED_MAX} resources at once.`)
+    checkDescribedCount(request.resources.length)
     const admin = new AdminRequest(call.caller)
     const results = await eachResource(call, request.resources, async (resource, asked) => {
       const wanted = new Set(asked.configurationKeys)

@@ -5,6 +5,8 @@ import { KafkaError, type ErrorScope, type KafkaFailure } from '../wire/errors.t
 
 /** So many parts of one request are under way at once. */
 const RUNNING_MAX = 8
+/** About the memory of a result, and of each element of its lists. */
+const ENTRY_BYTES = 150
 
 /** What a response says about one part of the request. */
 export type ItemResult<Fields = object> = Partial<Fields> & {
@@ -26,10 +28,14 @@ export async function eachItem<Item, Fields extends object = object>(
   const { signal, caller } = call
   const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
   for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })
+  // A short request can have a long response, which is held until its last part is done.
+  const claim = caller.account.claim('responses')
   const attempt = async ({ item, isRepeated }: { item: Item; isRepeated: boolean }) => {
     try {
       if (isRepeated) throw new KafkaError('INVALID_REQUEST', 'The request names it more than once.')
-      return [item, { errorMessage: null, ...(await work(item)) }] as const
+      const result = { errorMessage: null, ...(await work(item)) }
+      caller.account.grow(claim, ENTRY_BYTES * Object.values(result).flat().length)
+      return [item, result] as const
     } catch (error) {
       return [item, call.failure(error, scope && { scope })] as const
     }
@@ -48,6 +54,7 @@ export async function eachItem<Item, Fields extends object = object>(
       for (const { item } of some) results.push([item, stopped] as const)
     } else results.push(...(await Promise.all(some.map(attempt))))
   }
+  claim.release()
   caller.meter.payPartitions(items.length)
   return results as (readonly [Item, ItemResult<Fields>])[]
 }

@@ -1,8 +1,12 @@
 import { replicationFactorOf, type Topic } from '../../../base/topic.ts'
 import { visibleTopics } from '../../service/topics.ts'
+import { KafkaError } from '../wire/errors.ts'
 import { CONFIG_SOURCE, type ConfigEntry, type ConfigResource } from './config-resource.ts'
 import { TOPIC_CONFIGS, type TopicShape } from './topic-config-table.ts'
 import { editTopicConfig, topicConfigValues } from './topic-config.ts'
+
+/** A topic has about 40 settings, and a response is encoded at once. */
+const DESCRIBED_MAX = 5_000
 
 export const TOPIC_RESOURCE: ConfigResource = {
   list: ({ call }) => visibleTopics(call.caller).map(({ name }) => name),
@@ -15,6 +19,12 @@ export const TOPIC_RESOURCE: ConfigResource = {
       partitions: undefined,
       config: editTopicConfig(shapeOf(topic), edits, replacesAll),
     })),
+}
+
+/** For a request whose response has the settings of each topic. */
+export function checkDescribedCount(count: number): void {
+  if (count > DESCRIBED_MAX)
+    throw new KafkaError('POLICY_VIOLATION', `Send at most ${DESCRIBED_MAX} names in one request.`)
 }
 
 export function topicConfigEntries(topic: TopicShape): ConfigEntry[] {

@@ -19,7 +19,7 @@ import { KafkaError } from '../wire/errors.ts'
 import type { Request } from '../wire/messages.ts'
 import { eachItem } from './each-item.ts'
 import { editTopicConfig, KAFKA_TOPIC } from './topic-config.ts'
-import { topicConfigEntries } from './topic-resource.ts'
+import { checkDescribedCount, topicConfigEntries } from './topic-resource.ts'
 
 type AskedTopic = Request<'CreateTopics'>['topics'][number]
 
@@ -29,6 +29,7 @@ const UNSET = -1
 const createTopics = kafkaApi('CreateTopics', {
   scope: 'topic',
   async handle({ topics, validateOnly }, call) {
+    checkDescribedCount(topics.length)
     const admin = new AdminRequest(call.caller, { isDryRun: validateOnly })
     const results = await eachItem(call, topics, nameOf, (asked) => create(asked, admin, call))
     await admin.finish()

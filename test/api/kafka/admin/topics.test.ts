@@ -138,7 +138,7 @@ test('an id deletes only the topic that has it', async () => {
 })
 
 test('each topic of a request has its own outcome, and one that is named many times is not created', async () => {
-  const names = [...Array<string>(20_000).fill('twice'), ...'abcdefghij'.split(''), '!']
+  const names = [...Array<string>(4_000).fill('twice'), ...'abcdefghij'.split(''), '!']
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1 }))
   const response = await client.call('CreateTopics', { topics })
   assert.deepEqual(
@@ -146,6 +146,8 @@ test('each topic of a request has its own outcome, and one that is named many ti
     [42, ...Array<number>(10).fill(0), 17],
   )
   assert.equal(known('twice'), undefined)
+  const tooMany = await client.call('CreateTopics', { topics: [...topics, ...topics] })
+  assert.equal(tooMany.topics.at(-1)!.errorCode, KAFKA_ERROR.POLICY_VIOLATION)
 })
 
 test('leaders return to their preferred brokers', async () => {

@@ -3,6 +3,7 @@ import { createHmac, hash, pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'
 import type { KafkaConfig } from 'kafkajs'
 import { KAFKA_ERROR } from '../../../../src/api/kafka/wire/errors.ts'
+import { SynodError } from '../../../../src/base/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
 import { tempDir } from '../../../support/temp-dir.ts'
@@ -174,6 +175,15 @@ test('a change of grants holds at once, and a revocation closes the connection',
   await access.revokeKey(id, undefined, BY_OPERATOR)
   await assert.rejects(topicsOf(client), ConnectionClosed)
   assert.equal((await tryLogin(await cluster.connect(), text)).errorCode, FAILED)
+})
+
+test('a broker that cannot check a secret disconnects, because an error would be final', async (t) => {
+  const identify = access.identify.bind(access)
+  t.mock.method(access, 'identify', (credentials: Parameters<typeof identify>[0]) => {
+    if (credentials.authorization === undefined) return identify(credentials)
+    throw new SynodError('issuer-unavailable', 'The identity provider is down.')
+  })
+  await assert.rejects(tryLogin(await cluster.connect(), key.text), ConnectionClosed)
 })
 
 test('a key that has reached its limit can still log in', async () => {
