@@ -1,7 +1,6 @@
-import type { GroupId } from '../../base/ids.ts'
 import type { Author } from '../access/principal.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
-import type { TopicId } from '../../base/ids.ts'
+import type { GroupId, TopicId } from '../../base/ids.ts'
 import {
   AUDIT_TOPIC,
   REPLICATION_FACTOR_DEFAULT,

@@ -10,7 +10,7 @@ import type { SaslSecret } from '../handler.ts'
 
 const KNOWN = { rule: 'known' } as const
 
-/** Who the caller of a connection is. It is the client's certificate or anonymous, until SASL names another. */
+/** The identity of a connection's caller. It is the client's certificate or anonymous, until SASL names another. */
 export class ConnectionIdentity {
   readonly #caller: Caller
   readonly #socket: Socket

@@ -28,7 +28,7 @@ class Login {
       return Buffer.from(text)
     } catch (error) {
       await chargeFailure(call.caller, error)
-      // Clients give up for good after an error here, but they retry after a disconnect.
+      // Clients give up permanently after an error here, but they retry after a disconnect.
       if (!isDenial(error)) call.connection.close()
       throw error
     }

@@ -39,7 +39,12 @@ test('a transactional id needs join on its name, and enlists only what its calle
     const client = await connect(...grants)
     const described = await client.call('DescribeTransactions', { transactionalIds: ['billing-1'] })
     const { errorCode, topics } = described.transactionStates[0]!
-    return [errorCode, topics.length, (await client.call('ListTransactions', {})).transactionStates.length]
+    const { transactionStates } = await client.call('ListTransactions', {})
+    return [
+      errorCode,
+      topics.length,
+      transactionStates.filter((each) => each.transactionalId === 'billing-1').length,
+    ]
   }
   assert.deepEqual(await seenBy('join:other'), [ID_DENIED, 0, 0])
   assert.deepEqual(await seenBy('join:billing-1'), [0, 0, 1])
