@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { within } from '../../../support/eventually.ts'
 import { call, json } from '../../api.ts'
 import { installedFolder, type CheckOutcome } from '../prepare.ts'
+import { kafkaTool } from './java.ts'
 import { excusedTests } from './manual.ts'
 import type { Command } from './program.ts'
 import { Scene, WAIT_MS } from './scene.ts'
@@ -64,12 +65,16 @@ export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Pro
         join(scene.folder, 'test.conf'),
         `bootstrap.servers=${scene.bootstrap}\ntest.timeout.multiplier=3\n`,
       )
+      // Some tests call this script of Kafka's distribution.
+      const script = `#!/bin/sh\nexec '${kafkaTool('TopicCommand').words.join("' '")}' "$@"\n`
+      mkdirSync(join(scene.folder, 'bin'))
+      writeFileSync(join(scene.folder, 'bin/kafka-topics.sh'), script, { mode: 0o755 })
       const suite = scene.start({
         name: 'librdkafka',
-        words: [program, '-L', '-Q', '-p8', '-V', '4.4.0'],
+        words: [program, '-L', '-Q', '-p12', '-V', '4.4.0'],
         environment: {
           TESTS_SKIP: excusedTests('librdkafka').join(','),
-          TEST_CONSUMER_GROUP_PROTOCOL: protocol,
+          TEST_CONSUMER_GROUP_PROTOCOL: protocol, KAFKA_PATH: scene.folder, BROKERS: scene.bootstrap,
         },
       })
       await suite.ended
