@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { within } from '../../../support/eventually.ts'
 import { call, json } from '../../api.ts'
@@ -11,13 +11,23 @@ import { Scene, WAIT_MS } from './scene.ts'
 
 const SUITE_MS = 30 * 60_000
 
+/** librdkafka's test 0081 ends at its first failure, so its parts run separately. */
+const ADMIN_PARTS =
+  `CreateTopics DeleteTopics CreatePartitions CreateAcls DescribeAcls DeleteAcls AlterConfigs IncrementalAlterConfigs
+  DescribeConfigs DescribeConfigs_groups DeleteRecords ListConsumerGroups DescribeConsumerGroups DescribeTopics DescribeCluster
+  DescribeConsumerGroups_with_authorized_ops DeleteGroups DeleteConsumerGroupOffsets ListOffsets AlterConsumerGroupOffsets
+  ListConsumerGroupOffsets UserScramCredentials`.split(/\s+/)
+
 type Results = ReadonlyMap<string, 'passed' | 'failed' | 'skipped'>
 
 /** The tests of franz-go's package `kgo`. Those of SASL run afterwards, because the first key closes the cluster. */
 export function checkWithFranzGo(): Promise<CheckOutcome> {
-  const program = join(installedFolder('kafka/go'), 'kgo.test')
+  const installed = installedFolder('kafka/go')
+  const program = join(installed, 'kgo.test')
   return Scene.run(
     async (scene) => {
+      // One test reads this file of its package.
+      copyFileSync(join(installed, 'config.go'), join(scene.folder, 'config.go'))
       const run = async (selection: string, environment: Command['environment']): Promise<Results> => {
         const words = [program, '-test.v', `-test.timeout=${SUITE_MS}ms`, '-test.parallel=4', selection]
         const suite = scene.start({
@@ -69,17 +79,29 @@ export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Pro
       const script = `#!/bin/sh\nexec '${kafkaTool('TopicCommand').words.join("' '")}' "$@"\n`
       mkdirSync(join(scene.folder, 'bin'))
       writeFileSync(join(scene.folder, 'bin/kafka-topics.sh'), script, { mode: 0o755 })
-      const suite = scene.start({
-        name: 'librdkafka',
-        words: [program, '-L', '-Q', '-p12', '-V', '4.4.0'],
-        environment: {
-          TESTS_SKIP: excusedTests('librdkafka').join(','),
-          TEST_CONSUMER_GROUP_PROTOCOL: protocol, KAFKA_PATH: scene.folder, BROKERS: scene.bootstrap,
-        },
+      const run = async (name: string, selection: Command['environment']): Promise<Results> => {
+        const environment = {
+          TEST_CONSUMER_GROUP_PROTOCOL: protocol,
+          KAFKA_PATH: scene.folder,
+          BROKERS: scene.bootstrap,
+          ...selection,
+        }
+        const suite = scene.start({ name, words: [program, '-L', '-Q', '-p12', '-V', '4.4.0'], environment })
+        await suite.ended
+        // The last table counts. A colour code precedes each name.
+        const results = resultsOf(suite.lines, /^\|\S* (?<test>\d{4}\w*) *\| +(?<result>\w+) /)
+        if (results.size === 0) throw suite.failure('did not finish')
+        return results
+      }
+      const excused = excusedTests('librdkafka')
+      const results = new Map(await run('librdkafka', { TESTS_SKIP: ['0081', ...excused].join(',') }))
+      const parts = ADMIN_PARTS.filter((part) => !excused.includes(part)).map(async (part) => {
+        const ofPart = await run(part, { TESTS: '0081', SUBTESTS: `do_test_${part}:` })
+        const hasRun = readFileSync(join(scene.folder, `${part}.log`), 'utf8').includes(`[ do_test_${part}:`)
+        const result = ofPart.get('0081_admin') ?? 'failed'
+        results.set(part, result === 'passed' && !hasRun ? 'skipped' : result)
       })
-      await suite.ended
-      const results = resultsOf(suite.lines, /\| (?<test>\d{4})\w* +\| +(?<result>\w+) /)
-      if (results.size === 0) throw suite.failure('did not finish')
+      await Promise.all(parts)
       return judge('librdkafka', results)
     },
     { '--auto-create-topics': 'true', '--kafka-partitions': '4' },
@@ -90,7 +112,7 @@ function resultsOf(lines: readonly string[], pattern: RegExp): Results {
   return new Map(
     lines.flatMap((line) => {
       const { test, result = '' } = pattern.exec(line)?.groups ?? {}
-      const kind = result.startsWith('PASS') ? 'passed' : /^(?:SKIP|DNS)/.test(result) ? 'skipped' : 'failed'
+      const kind = result.startsWith('PASS') ? 'passed' : result.startsWith('SKIP') ? 'skipped' : 'failed'
       return test === undefined ? [] : [[test, kind] as const]
     }),
   )
