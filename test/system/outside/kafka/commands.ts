@@ -8,7 +8,9 @@ import { Scene } from './scene.ts'
 /** A command without the brokers' address, and what it must print. Each builds on those before it. */
 const STEPS: readonly (readonly [command: string, output: RegExp])[] = [
   [
-    'ClientCompatibilityTest --topic compatible --num-cluster-nodes 3 --describe-acls-supported true',
+    `ClientCompatibilityTest --topic compatible --num-cluster-nodes 3 --expect-record-too-large-exception false
+     --offsets-for-times-supported true --cluster-id-supported true --create-topics-supported true --describe-acls-supported true
+     --describe-configs-supported true --idempotent-producer-supported true`,
     /SUCCESS/,
   ],
   ['BrokerApiVersionsCommand', /Produce\(0\): 0 to \d+/],

@@ -95,6 +95,10 @@ export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Pro
       }
       const excused = excusedTests('librdkafka')
       const results = new Map(await run('librdkafka', { TESTS_SKIP: ['0081', ...excused].join(',') }))
+      // Some tests assert durations, and can fail while another one writes 500 MB.
+      const disturbed = [...results.keys()].filter((test) => results.get(test) === 'failed')
+      for (const test of disturbed)
+        results.set(test, (await run(test, { TESTS: test.slice(0, 4) })).get(test) ?? 'failed')
       const parts = ADMIN_PARTS.filter((part) => !excused.includes(part)).map(async (part) => {
         const ofPart = await run(part, { TESTS: '0081', SUBTESTS: `do_test_${part}:` })
         const hasRun = readFileSync(join(scene.folder, `${part}.log`), 'utf8').includes(`[ do_test_${part}:`)
@@ -102,7 +106,7 @@ export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Pro
         results.set(part, result === 'passed' && !hasRun ? 'skipped' : result)
       })
       await Promise.all(parts)
-      return judge('librdkafka', results)
+      return `${judge('librdkafka', results)}. Repeated alone: ${disturbed.join(', ') || 'none'}`
     },
     { '--auto-create-topics': 'true', '--kafka-partitions': '4' },
   )
