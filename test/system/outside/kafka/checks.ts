@@ -3,10 +3,11 @@ import { checkClient, CLIENTS } from './clients.ts'
 import { checkKafkaCodec } from './codec.ts'
 import { checkWithKafkaCommands } from './commands.ts'
 import { checkWithConnect } from './connect.ts'
+import { checkWithFranzGo } from './franz-go.ts'
 import { checkWithKarapace } from './karapace.ts'
+import { checkWithLibrdkafka } from './librdkafka.ts'
 import { checkWithMirrorMaker } from './mirror.ts'
 import { checkWithStreams } from './streams.ts'
-import { checkWithFranzGo, checkWithLibrdkafka } from './suites.ts'
 import { checkWithCopier, checkWithVerifiableConsumers } from './verifiable.ts'
 
 export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
