@@ -213,11 +213,7 @@ class Broker implements RunningBroker {
       stages,
       publicUrl: () => this.publicUrl,
       kafkaAddress: () => this.#gateways.kafkaAddress,
-      onRemoved: () => {
-        this.isRemoved = true
-        logger.info({}, 'The cluster removed this broker: it stops.')
-        void this.stop()
-      },
+      onRemoved: () => this.#removed(),
       onFatal: (error) => {
         if (needsOperator(error)) logger.error({}, error.message)
         else logger.error({ error }, 'The broker stops: it cannot go on safely.')
@@ -360,6 +356,12 @@ class Broker implements RunningBroker {
         `Set clusterId to ${clusterId}, so that brokers without their data never form a new cluster.`,
       )
     this.#markReady()
+  }
+
+  #removed(): void {
+    this.isRemoved = true
+    this.#logger.info({}, 'The cluster removed this broker: it stops.')
+    void this.stop()
   }
 
   #secretsChanged(change: SecretChange): void {

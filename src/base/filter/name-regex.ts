@@ -1,6 +1,6 @@
 import type { FilterSteps } from './steps.ts'
 
-export const NAME_REGEX_CHARS_MAX = 4_096
+const NAME_REGEX_CHARS_MAX = 4_096
 const DEPTH_MAX = 100
 const REPEAT_MAX = 1_000
 const QUANTIFIER = /[*+?]|\{(\d+)(,(\d*))?\}/y

@@ -132,13 +132,11 @@ export const receiptSchema = z
 
 export const batchReceiptSchema = z.object({ results: z.array(receiptSchema) }).openapi('BatchReceipt')
 
-const headersSchema = z
-  .record(z.string(), z.string().nullable())
-  .openapi({
-    description:
-      'Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.',
-    example: { trace: 'abc' },
-  })
+const headersSchema = z.record(z.string(), z.string().nullable()).openapi({
+  description:
+    'Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.',
+  example: { trace: 'abc' },
+})
 
 export const recordInputSchema = z
   .strictObject({

@@ -16,7 +16,7 @@ import { SynodError } from '../../../base/errors.ts'
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 export const HEADERS_PER_RECORD_MAX = 0xffff
 /** A record beyond these limits is wide. HTTP's limits are lower. */
-export const NARROW_MAX = {
+const NARROW_MAX = {
   keyBytes: 64 * 1024,
   headers: 128,
   nameBytes: 256,

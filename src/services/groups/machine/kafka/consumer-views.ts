@@ -52,7 +52,7 @@ export function mustRelease({ releaseBy, cause }: GroupPartition): boolean {
   return releaseBy !== undefined || cause !== 'assigned'
 }
 
-export function isUsable(partition: GroupPartition): boolean {
+function isUsable(partition: GroupPartition): boolean {
   return !mustRelease(partition) && !partition.group.paused && partition.retryAt === undefined
 }
 
