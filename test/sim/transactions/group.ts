@@ -48,10 +48,17 @@ export class CopierGroup {
     })
   }
 
-  async leave(): Promise<void> {
-    await this.#stage.insist(({ kafkaGroups }) =>
-      kafkaGroups.leave(GROUP, [{ member: '', instance: INSTANCE }]),
-    )
+  /** Even an empty group has a deadline, for which its shard would keep writing ticks. */
+  delete(): Promise<void> {
+    return this.#stage.insist(async ({ kafkaGroups }) => {
+      await kafkaGroups.leave(GROUP, [{ member: '', instance: INSTANCE }])
+      const found = await kafkaGroups.describe(GROUP)
+      if (!isKafkaRejection(found))
+        await kafkaGroups.delete(
+          GROUP,
+          found.groups.map(({ id }) => id),
+        )
+    })
   }
 
   /** Waits while a transaction has staged another one. */

@@ -147,7 +147,7 @@ export class TransactionsWorkload implements Workload {
       'two readers have got different records',
     )
     oracle.finish(visible, await this.#group.position())
-    await this.#group.leave()
+    await this.#group.delete()
     await stage.insist(async ({ topics }) => {
       if ((await topics.find(TOPIC, { linearizable: true })) !== undefined)
         await topics.delete(TOPIC, undefined, BY_OPERATOR)
