@@ -108,7 +108,7 @@ test('after a timeout at the last epoch, no epoch of that producer id works, and
   assert.equal(accepted(shard.init('ka', last)).epoch, 0)
 })
 
-test('a repeated init fences nobody, whether the router or the producer repeats it', () => {
+test('a repeated init fences no producer, whether the router or the producer repeats it', () => {
   const shard = new TestShard()
   const command = { kind: 'init', ...shard.fresh('ka'), owner: OWNER, timeoutMs: 1_000 } as const
   const first = accepted(shard.apply(command))

@@ -27,12 +27,10 @@ const MUTANTS: readonly TransactionsMutant[] = [
   {
     name: 'reads-past-open',
     about: 'Readers go beyond the stable offset.',
-    install() {
-      const { prototype } = PartitionTransactions
-      const original = Object.getOwnPropertyDescriptor(prototype, 'firstOpenOffset')!
-      Object.defineProperty(prototype, 'firstOpenOffset', { ...original, get: () => Infinity })
-      return () => void Object.defineProperty(prototype, 'firstOpenOffset', original)
-    },
+    install: wrapping(PartitionTransactions, 'write', (write, self) => (transaction, first, end) => {
+      write(transaction, first, end)
+      self.firstOpenOffset = Infinity
+    }),
   },
   {
     name: 'shows-aborted',

@@ -23,7 +23,7 @@ export interface Seen extends Place {
   readonly value: string
 }
 
-/** Compares what readers get with what the writers were told. */
+/** Compares what readers get with the responses to the writers. */
 export class TransactionOracle {
   readonly #judge: Judge
   readonly #attempts = new Map<string, Attempt>()

@@ -52,7 +52,7 @@ export class TransactionStage {
     )
   }
 
-  /** Runs a request late. Nobody waits for its response. */
+  /** Runs a request late. The client does not wait for its response. */
   later(request: () => Promise<unknown>): void {
     this.spawn(async () => {
       await this.sleep(this.random.between(0, this.random.pick([100, 600])))

@@ -12,7 +12,7 @@ import type { Caller } from '../caller.ts'
 
 // The rules for producers that keep a transaction open across requests. Their ids share the grant `join` with groups.
 
-/** Whoever may use an id can fence its producer. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
+/** A caller that may use an id can fence its producer. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
 export function authorizeTransactionalId(caller: Caller, id: string): void {
   caller.authorize({ rule: 'join', group: id })
   checkTransactionalId(id)

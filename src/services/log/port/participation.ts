@@ -6,7 +6,7 @@ import type { Marker, TransactionRef } from './transaction.ts'
 
 /** For each participant. It is below the number of producers that a partition remembers, so that it can always evict one. */
 export const OPEN_TRANSACTIONS_MAX = 5_000
-/** A write that comes even later opens its transaction again. Nobody sees it, and an inquiry aborts it. Simulators lower this. */
+/** A write that comes even later opens its transaction again. No reader gets it, and an inquiry aborts it. Simulators lower this. */
 export const ENDED_TRANSACTIONS = { max: 10_000 }
 
 export interface OpenTransaction<Held> extends TransactionRef {

@@ -5,7 +5,7 @@ import type { Owner } from './room.ts'
 
 // Each command is safe to repeat, because the router sends it again after a lost reply.
 
-/** A random producer id of this shard. It also identifies the request, so that a repetition fences nobody. */
+/** A random producer id of this shard. It also identifies the request, so that a repetition fences no producer. */
 interface WithFreshId {
   readonly id: string
   readonly freshId: number

@@ -31,7 +31,7 @@ export interface IdState extends ProducerEpoch {
   /** Of the latest transaction, or 0. */
   readonly serial: number
   readonly unfinished?: Unfinished | undefined
-  /** The latest outcome since `init`, and who asked for it. After a timeout, nobody did. */
+  /** The latest outcome since `init`, and the producer that asked for it. A timeout has none. */
   readonly last?: { readonly isCommit: boolean; readonly by?: ProducerEpoch | undefined } | undefined
   /** The producer that may not have learned of the current epoch, although no other has replaced it. */
   readonly previous?: ProducerEpoch | undefined

@@ -2,7 +2,7 @@
 export type Owner = readonly [group: string, caller: string]
 
 /** For each shard. Replicas must agree on it, so a change needs a feature level. */
-export const ROOM_BYTES = 32 * 1024 * 1024
+const ROOM_BYTES = 32 * 1024 * 1024
 /** The part that one owner may take of what the others have left. So a greedy one always leaves room for the next. */
 const SHARE = 7 / 8
 
