@@ -12,6 +12,7 @@ export type KafkaSettings = Partial<KafkaOptions> & Pick<KafkaOptions, 'address'
 const KAFKA_LEVEL = 3
 /** Any caller can cause these lines. */
 const WARNING_PAUSE_MS = 10_000
+const NEEDS_TLS = 'This port requires TLS. Set the client’s security.protocol to SASL_SSL or SSL.'
 
 /** The broker's server for Kafka clients. It shares its pools, and its limit on connections, with the HTTP gateway. */
 export class KafkaGateway {
@@ -31,7 +32,11 @@ export class KafkaGateway {
     this.#listener = new Listener({
       serve: (socket) => this.#accept(socket),
       connections,
-      front: options.tls && { tls: options.tls, refusePlaintext: ({ socket }) => socket.destroy() },
+      // It sends no refusal, because a Kafka client would take the letters "HTTP" for a length of 1.2 GB.
+      front: options.tls && {
+        tls: options.tls,
+        onPlaintext: (address) => this.#parts.onViolation(address, NEEDS_TLS),
+      },
       onError: (error) => options.log.error({ error }, 'The Kafka listener failed'),
     })
   }

@@ -29,7 +29,9 @@ export interface TlsFrontOptions {
   /** Receives each connection that is ready for HTTP. `http` replaces the listener's server. */
   serve(socket: Socket, http?: HttpServer): void
   /** Responds to a plain request on a port that requires TLS. The connection is then closed. */
-  refusePlaintext(request: IncomingMessage, response: ServerResponse): void
+  readonly refusePlaintext?: (request: IncomingMessage, response: ServerResponse) => void
+  /** A port without `refusePlaintext` is about to close a plain connection, with no response. */
+  onPlaintext?(address: string): void
   /** The port demands client certificates, and has rejected one. */
   onUntrustedClient?(reason: string): void
   /** A dialer has offered a key from a secret that is not among `tls.secrets`. */
@@ -49,7 +51,7 @@ export class TlsFront {
   /** The connections that the listener's server does not have. */
   readonly #held = new Set<Socket>()
   /** A separate server, so that no refused request can reach a real handler. */
-  readonly #refusing: HttpServer
+  readonly #refusing: HttpServer | undefined
   #current: { readonly certificates: Certificates | undefined; readonly server: Server } | undefined
 
   constructor(options: TlsFrontOptions) {
@@ -66,9 +68,9 @@ export class TlsFront {
         socket.destroy()
       },
     })
-    this.#refusing = createSingleRequestServer({ requireHostHeader: false }, (request, response) =>
-      options.refusePlaintext(request, response),
-    )
+    this.#refusing =
+      options.refusePlaintext &&
+      createSingleRequestServer({ requireHostHeader: false }, options.refusePlaintext)
   }
 
   /** Connections of different `caller`s take turns with their handshakes. */
@@ -94,6 +96,9 @@ export class TlsFront {
       if (tls.allowsPlaintext) {
         clearTimeout(deadline)
         this.#release(socket)
+      } else if (this.#refusing === undefined) {
+        this.#options.onPlaintext?.(socket.remoteAddress ?? '')
+        socket.destroy()
       } else this.#options.serve(socket, this.#refusing)
     })
   }

@@ -41,6 +41,7 @@ test('a request that breaks the protocol closes its connection, and the log says
   const cases = [
     [withLength(hex('00'), 33 * 1024 * 1024), /has 34603008 bytes/],
     [withLength(hex('00'), 2 ** 32 - 1), /has 4294967295 bytes/],
+    [hex('16 0301 0200'), /It uses TLS, but this port does not/],
     [withLength(hex('')), /ends after its frame/],
     [withLength(hex('7fff 0000 00000001 ffff')), /key 32767 is not supported/],
     [withLength(hex('0003 0063 00000001 ffff')), /Version 99 of Metadata/],
@@ -71,6 +72,16 @@ test('an HTTP client learns that it has the wrong port', async (t) => {
     [response.status, (await response.text()).split('.')[0]],
     [400, 'This port is for Kafka clients'],
   )
+})
+
+test('a client without TLS gets no bytes that it could take for a response, and the log says why', async (t) => {
+  const tls = { certificates: () => undefined, allowsPlaintext: false, onHandshake: () => {} }
+  const { connect, lines, held } = await open(t, { tls })
+  const client = await connect()
+  await assert.rejects(client.call('ApiVersions', {}), ConnectionClosed)
+  assert.equal(client.socket.bytesRead, 0)
+  assert.match(lines.join(), /This port requires TLS/)
+  await eventually(() => assert.deepEqual(held(), []))
 })
 
 test('ApiVersions of an unknown version gets the supported ones, in the layout of version 0', async (t) => {

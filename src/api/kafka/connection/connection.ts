@@ -32,6 +32,10 @@ const RUNNING_BYTES_MAX = 2 * 1024 * 1024
 const ELEMENTS_PER_TURN = 64
 const NOT_HTTP =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port is for Kafka clients. HTTP has another port.\n'
+/** The first two bytes of a TLS handshake. */
+const TLS_START = 0x1603
+const HAS_NO_TLS =
+  'It uses TLS, but this port does not. Set its security.protocol to PLAINTEXT or SASL_PLAINTEXT, or set public.tls on the broker.'
 
 export interface ConnectionParts {
   readonly service: ApiService
@@ -176,6 +180,7 @@ export class KafkaConnection implements KafkaClient {
 
   #isAllowed(length: number): boolean {
     if (length <= this.#limits.frameBytes) return true
+    if (length >>> 16 === TLS_START) throw new MalformedBytesError(HAS_NO_TLS)
     const start = Buffer.alloc(4)
     start.writeUInt32BE(length)
     if (!/^[A-Z]{3}[A-Z ]$/.test(start.toString('latin1')))
