@@ -78,11 +78,13 @@ export function withHint(error: unknown, hints: Readonly<Record<string, string>>
 }
 
 /** The broker's general hints about access are written for HTTP clients. */
-function hintOf({ code, scope, hint, retryAfterMs = 1_000 }: Problem): string {
+function hintOf({ code, status, scope, hint, retryAfterMs = 1_000 }: Problem): string {
   if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && hint === ERRORS.forbidden.hint)
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
+  if (code === 'unexpected-response' && status === 400)
+    return `${hint} This command needs its HTTP port, not the one for Kafka clients.`
   if (code === 'key-required') return 'Give each record a key, as with `synod produce --key`.'
   if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
   if (code === 'unauthenticated' && hint.includes('Authorization'))

@@ -1,5 +1,10 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { DEFAULT_TOPIC_CONFIG, isCompacted, type TopicConfig } from '../../base/topic-settings.ts'
+import {
+  DEFAULT_TOPIC_CONFIG,
+  hasKeyIndex,
+  isCompacted,
+  type TopicConfig,
+} from '../../base/topic-settings.ts'
 import { getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
@@ -136,9 +141,11 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
   if (topic.partitions.some(({ hasGaps }) => hasGaps))
-    output.line('Compaction or an erasure may have left gaps, so there can be fewer records than offsets.')
+    output.line(
+      'Compaction, erasure or transactions may have left gaps, so there can be fewer records than offsets.',
+    )
   output.line(`\n${settingsText(topic.config)}`)
-  if (isCompacted(topic.config) && !topic.config.keyIndex)
+  if (hasKeyIndex(topic.config) && !topic.config.keyIndex)
     output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')
 }
 

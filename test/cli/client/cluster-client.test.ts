@@ -29,6 +29,8 @@ test('a call of a command', async (t) => {
     const { run, proxy } = await scene(t)
     proxy.fault = () => ({ status: 502, body: '<html>' })
     await assert.rejects(run('topic list'), { message: 'The response has status 502 and is not from Synod.' })
+    proxy.fault = () => ({ status: 400, body: 'This port is for Kafka clients.' })
+    await assert.rejects(run('topic list'), { hint: /needs its HTTP port/ })
     proxy.fault = () => ({ status: 200, body: '<html>' })
     await assert.rejects(run('topic list'), {
       message: /the response is not JSON/,

@@ -22,7 +22,7 @@ test('synod group', async (t) => {
       await run(`set ${name} g leaseMs=9000 attemptsMax=null`),
       /leaseMs=9000 .*attemptsMax=null +retryMs=7/,
     )
-    await run(`pause ${name} g`)
+    assert.match(await run(`pause ${name} g`), /\n.*delivers no records until it is resumed/)
     assert.match(await run(`list ${name}`), /g +queue +paused +- +2 /)
     assert.match(await run(`show ${name} g`), /2 records and .* behind.*synod group resume/s)
     await run(`resume ${name} g`)

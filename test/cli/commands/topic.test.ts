@@ -45,6 +45,12 @@ test('synod topic', async (t) => {
     assert.match(await run(`topic show ${name}`), /has a key index/)
   })
 
+  await t.test('claims no key index for a compacted topic with free placement', async (t) => {
+    const { name, run } = await scene(t, [0])
+    await run(`topic set ${name} cleanup=compact keyPlacement=free --yes`)
+    assert.doesNotMatch(await run(`topic show ${name}`), /has a key index/)
+  })
+
   await t.test('shows the partitions, and all settings in lines that fit a terminal', async (t) => {
     const { name, run } = await scene(t, [42])
     const text = await run(`topic show ${name}`)

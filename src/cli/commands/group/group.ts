@@ -147,13 +147,11 @@ async function set(run: GroupRun, config: object): Promise<void> {
 
 async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
   const group = await change(run, { paused })
-  print(
-    run,
-    group,
-    paused
-      ? `Paused ${title(run)}. Workers can finish the records that they have.`
-      : `Resumed ${title(run)}.`,
-  )
+  if (!paused) return print(run, group, `Resumed ${title(run)}.`)
+  // Only the status knows whether the group has members that ignore a pause.
+  const verdict = (await getGroup(run.cluster, run).catch(() => undefined))?.verdict
+  const effect = verdict?.state === 'paused' ? `\n${verdict.message}` : ''
+  print(run, group, `Paused ${title(run)}. Workers can finish the records that they have.${effect}`)
 }
 
 function change(run: GroupRun, body: Schemas['GroupChange']): Promise<Schemas['GroupInfo']> {
