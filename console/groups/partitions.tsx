@@ -132,7 +132,9 @@ function Holder({ partition: { owner, releaseInMs, leased } }: { partition: Part
   return owner === undefined ? (
     <span class="faint">{leased > 0 ? 'an HTTP worker' : 'none'}</span>
   ) : (
-    <>{owner}</>
+    <span class="owner" title={owner}>
+      {owner}
+    </span>
   )
 }
 
