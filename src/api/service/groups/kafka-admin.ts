@@ -1,5 +1,5 @@
 // What Kafka's tools do with whole groups. A Kafka group spans topics, so the caller's rights are known only after the lookup.
-import { permits } from '../../../services/access/requirements.ts'
+import { permits, Refusal } from '../../../services/access/requirements.ts'
 import {
   isKafkaRejection,
   type KafkaGroups,
@@ -34,13 +34,26 @@ export async function removeKafkaGroup(caller: Caller, name: string): ReturnType
   const found = await findKafkaGroup(caller, name)
   if (isKafkaRejection(found)) return found
   const { groups } = found
-  if (groups.length === 0) caller.authorize({ rule: 'join', group: name })
-  for (const { topic } of groups) caller.authorize({ rule: 'manage', topic })
+  authorizeGroupChange(caller, name, groups)
   const ids = groups.map(({ id }) => id)
   const result = await caller.ports.kafkaGroups.delete(kafkaGroupRef(caller, name), ids)
   if (!isKafkaRejection(result))
     for (const { topic } of groups) auditSuccess(caller, groupChange('deleteGroup', topic, name))
   return result
+}
+
+/** It needs `manage` on each topic that has the group, or `join` if none has. The refusal names no topic that the caller may not see. */
+export function authorizeGroupChange(
+  caller: Caller,
+  name: string,
+  groups: KafkaGroupSummary['groups'],
+): void {
+  if (groups.length === 0) caller.authorize({ rule: 'join', group: name })
+  for (const { topic } of groups) {
+    if (!permits(caller.principal.grants, 'see-topic', { topic }))
+      throw new Refusal(caller.principal, ['manage:*'], 'Or get `manage` on each topic that has this group.')
+    caller.authorize({ rule: 'manage', topic })
+  }
 }
 
 function maySee(

@@ -13,7 +13,7 @@ import { auditSuccess } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { retryFor } from '../log-reads.ts'
 import { findTopic } from '../topics.ts'
-import { findKafkaGroup } from './kafka-admin.ts'
+import { authorizeGroupChange, findKafkaGroup } from './kafka-admin.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
@@ -112,8 +112,7 @@ export async function changeKafkaSettings(
   const { ports, meter } = caller
   const found = await findKafkaGroup(caller, name)
   const groups = isKafkaRejection(found) ? [] : found.groups
-  if (groups.length === 0) caller.authorize({ rule: 'join', group: name })
-  for (const { topic } of groups) caller.authorize({ rule: 'manage', topic })
+  authorizeGroupChange(caller, name, groups)
   if (isDryRun) return
   const ref = kafkaGroupRef(caller, name)
   await ports.kafkaConsumers.configure(ref, changes)

@@ -58,6 +58,19 @@ test('tools see a group with the rights of HTTP, and need manage to delete it', 
   ])
 })
 
+test('the refusal to change a group names no topic that the caller may not see', async () => {
+  await new WireMember(await clientWith('join:mixed', 'read:stock'), 'mixed').commit(1, 'stock')
+  const client = await clientWith('join:mixed')
+  const resources = [{ resourceType: 32, resourceName: 'mixed' }]
+  for (const refused of [
+    (await client.call('DeleteGroups', { groupsNames: ['mixed'] })).results[0]!,
+    (await client.call('IncrementalAlterConfigs', { resources })).responses[0]!,
+  ]) {
+    assert.equal(errorName(refused), 'GROUP_AUTHORIZATION_FAILED')
+    assert.doesNotMatch(refused.errorMessage!, /stock/)
+  }
+})
+
 test('a waiting JoinGroup ends when its key loses the grant, or is revoked', async () => {
   const first = await new WireMember(await clientWith('join:waits'), 'waits').start()
   const [narrowed, revoked] = await Promise.all([
