@@ -24,6 +24,7 @@ const WINDOW_BYTES = 3 * 1024 * 1024
 const INFLATED_BYTES_MAX = 4 * BATCH_BYTES_MAX
 /** The log stores about this much per record besides its fields. */
 const RECORD_OVERHEAD_BYTES = 16
+const NUMBER_BYTES = 8
 
 /** A batch for one partition, in the format of a protocol. */
 export interface PackedBatch {
@@ -81,10 +82,11 @@ export class BatchProducer {
     rejectInternalTopic(topic.name)
     findPartition(topic, partition)
     while (this.#storingBytes >= WINDOW_BYTES) await new Promise<void>((resolve) => (this.#onRoom = resolve))
+    let byteCount = batch.byteCount
     const attempt = async (): Promise<AdmittedBatch> => {
-      const records = await unpackInTurn(request, batch)
+      const records = await unpackInTurn(request, batch, byteCount)
       checkSpans(topic, records)
-      const byteCount = records.bytes.length + RECORD_OVERHEAD_BYTES * records.timestamps.length
+      byteCount = memoryOf(records)
       const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
       this.#storingBytes += byteCount
       return {
@@ -112,12 +114,29 @@ export class BatchProducer {
   }
 }
 
-/** The caller pays for what a compressed batch grows by, and for the most that it could have grown if it is invalid. */
-async function unpackInTurn(request: BatchRequest, batch: PackedBatch): Promise<RecordSpans> {
+/**
+ * A header can take two bytes in a batch, but has four numbers in `fields`. They count only up to the size of the largest batch,
+ * because more would leave other callers no room in the write queue.
+ */
+function memoryOf({ bytes, timestamps, fields }: RecordSpans): number {
+  const headerNumbers = fields.length - SPAN.headers * timestamps.length
+  const byteCount = Math.min(bytes.length + NUMBER_BYTES * headerNumbers, BATCH_BYTES_MAX)
+  return byteCount + RECORD_OVERHEAD_BYTES * timestamps.length
+}
+
+/**
+ * The caller pays for what a compressed batch grows by, and for the most that it could have grown if it is invalid. `queuedBytes`
+ * is what the batch is known to need in the write queue, so a retry unpacks it again only if it then fits.
+ */
+async function unpackInTurn(
+  request: BatchRequest,
+  batch: PackedBatch,
+  queuedBytes: number,
+): Promise<RecordSpans> {
   const { service, meter, account } = request.caller
   const unpack = async (): Promise<RecordSpans> => {
     await service.unpackTurns.enter(batch.byteCount, account.turn)
-    service.admission.check(meter.writer, batch.byteCount)
+    service.admission.check(meter.writer, queuedBytes)
     if (!batch.isCompressed) return batch.unpack()
     let byteCount = BATCH_BYTES_MAX
     try {

@@ -36,6 +36,7 @@ async function open(t: TestContext, partitions = 1, options: Partial<GatewayOpti
   return {
     log: ports.log,
     pools: http.service.pools,
+    admission: http.service.admission,
     topic: { ...created, kafkaId: kafkaTopicId({ ports }, created) },
     connect: () => WireClient.connect(port),
     /** Sets what anonymous callers may do. */
@@ -179,4 +180,19 @@ test('a caller pays for a batch that its Fetch reads but has no room for', async
   const { throttleTimeMs, responses } = await (await connect()).call('Fetch', { topics })
   assert.equal(responses[0]!.partitions[1]!.records!.length, 0)
   assert.ok(throttleTimeMs > 0)
+})
+
+test('headers count in the write queue with their memory, and a batch that waits for room is not unpacked again', async (t) => {
+  const { log, topic, connect, admission } = await open(t, 1, { storingBytesMax: 20_000 })
+  const [check, enter] = [t.mock.method(admission, 'check'), t.mock.method(admission, 'enter')]
+  let release!: () => void
+  const stored = new Promise<void>((resolve) => (release = resolve))
+  log.beforeAppend = () => stored
+  const client = await connect()
+  const batches = [recordBatch(['a']), recordBatch([{ headers: Array(1_000).fill(['', null]) }])]
+  const outcomes = Promise.all(batches.map((batch) => produceTo(client, topic, batch)))
+  await eventually(() => assert.ok(check.mock.calls.filter(({ error }) => error !== undefined).length >= 3))
+  assert.equal(enter.mock.callCount(), 2)
+  release()
+  assert.deepEqual(pluck(await outcomes, 'baseOffset'), [0, 1])
 })
