@@ -4,6 +4,7 @@ import type { Pool } from '../../base/pools/pool.ts'
 import type { ApiService } from '../service/service.ts'
 import { KAFKA_APIS } from './apis.ts'
 import { KafkaConnection, type ConnectionParts } from './connection/connection.ts'
+import { ReportQueues } from './connection/reports.ts'
 import { DEFAULT_KAFKA_OPTIONS, type KafkaOptions } from './options.ts'
 import { LAYOUTS } from './wire/generated/layouts.ts'
 
@@ -27,6 +28,7 @@ export class KafkaGateway {
       service,
       options,
       apis: new Map(KAFKA_APIS.map((api) => [LAYOUTS[api.name].key, api])),
+      reports: new ReportQueues(),
       onViolation: (address, reason) => this.#warn({ address }, `A Kafka client was disconnected. ${reason}`),
     }
     this.#listener = new Listener({

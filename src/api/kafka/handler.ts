@@ -6,6 +6,9 @@ import type { KafkaOptions } from './options.ts'
 import type { ErrorScope, KafkaFailure } from './wire/errors.ts'
 import type { ApiName, Request, Response } from './wire/messages.ts'
 
+/** Handling this many elements of a request or a response costs about as much as one request. */
+export const ELEMENTS_PER_TURN = 64
+
 export type SaslSecret = Pick<PresentedCredentials, 'authorization' | 'scram'>
 
 /** What a handler may do with its connection. */

@@ -14,7 +14,7 @@ import { StickyPartitioner } from './resources/sticky-partitioner.ts'
 /** About a millisecond of work. */
 const STRANGERS_PER_ITERATION = 4
 /** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
-const REQUESTS_PER_ITERATION = 16
+export const REQUESTS_PER_ITERATION = 16
 /** Of batches that come in a protocol's own format. A few milliseconds of work. */
 const UNPACKED_BYTES_PER_ITERATION = 1024 * 1024
 

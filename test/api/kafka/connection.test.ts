@@ -139,6 +139,62 @@ test('a request that never ends is charged as it arrives, and loses when its poo
   assert.equal(pools.bodies.used, 0)
 })
 
+/** A Fetch that waits for a minute. Each further topic takes seven bytes. */
+function longPoll(topicCount: number): Buffer {
+  const topics = [{ topic: 'wide', partitions: [{}] }, ...Array(topicCount).fill({ topic: 'wide' })]
+  return frameOf('Fetch', { maxWaitMs: 60_000, minBytes: 1, topics }, 12)
+}
+
+test('a request is charged for what its elements take in memory', async (t) => {
+  const { connect, pools, held } = await open(t)
+  const [first, second] = [await connect(), await connect()]
+  first.socket.write(longPoll(2_000))
+  await eventually(() => assert.ok(pools.bodies.used > 500_000))
+  second.socket.write(longPoll(2_000))
+  await second.closed
+  first.close()
+  await eventually(() => assert.deepEqual(held(), []))
+})
+
+test('a long poll loses its room to a caller that holds less', async (t) => {
+  const { connect, pools } = await open(t)
+  const client = await connect()
+  client.socket.write(longPoll(3_000))
+  await eventually(() => assert.ok(pools.readers.used > 0))
+  assert.ok(pools.bodies.claim({ group: 'key', caller: 'other', isAdmin: false }).take(500_000))
+  await client.closed
+})
+
+test('a caller builds four reports at once, and one whose client has left is never built', async (t) => {
+  let startedCount = 0
+  let release!: () => void
+  const gate = new Promise<void>((resolve) => (release = resolve))
+  const describe: Ports['topics']['describe'] = async (topic) => {
+    startedCount++
+    await gate
+    return ports.topics.describe(topic)
+  }
+  const topics = new Proxy(ports.topics, {
+    get: (real, name: keyof Ports['topics']) => (name === 'describe' ? describe : real[name].bind(real)),
+  })
+  const { connect, pools } = await open(t, {}, { ...ports, topics })
+  const request = { topics: [{ name: 'wide' }] }
+  const ask = async () => (await connect()).call('DescribeTopicPartitions', request)
+  const answers = Array.from({ length: 4 }, ask)
+  await eventually(() => assert.equal(startedCount, 4))
+  const each = pools.bodies.used / 4
+  const leaving = await connect()
+  leaving.send('DescribeTopicPartitions', request)
+  answers.push(ask())
+  await eventually(() => assert.equal(pools.bodies.used, 6 * each))
+  leaving.close()
+  await eventually(() => assert.equal(pools.bodies.used, 5 * each))
+  assert.equal(startedCount, 4)
+  release()
+  await Promise.all(answers)
+  assert.equal(startedCount, 5)
+})
+
 test('a silent connection is closed', async (t) => {
   const { connect } = await open(t, { idleMs: 30, strangerIdleMs: 20 })
   const [silent, known] = [await connect(), await connect()]

@@ -1,10 +1,11 @@
 import { SynodError } from '../../../base/errors.ts'
 import { isInternalTopic, type Topic } from '../../../base/topic.ts'
 import { permits } from '../../../services/access/requirements.ts'
+import { checkConnected } from '../../service/read/page.ts'
 import { findTopics, visibleTopics } from '../../service/topics.ts'
 import { KAFKA_TOPIC } from '../admin/topic-config.ts'
 import { KafkaNodes } from '../brokers.ts'
-import { kafkaApi, type KafkaCall } from '../handler.ts'
+import { ELEMENTS_PER_TURN, kafkaApi, type KafkaCall } from '../handler.ts'
 import { kafkaTopicId, topicOfKafkaId } from '../topic-ids.ts'
 import { NO_UUID } from '../wire/codec.ts'
 import { KAFKA_ERROR, KafkaError, type KafkaFailure } from '../wire/errors.ts'
@@ -92,6 +93,12 @@ const metadata = kafkaApi('Metadata', {
   async handle(request, call) {
     const asked = await askedTopics(request, call)
     const { caller } = call
+    const count = asked.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0)
+    caller.meter.payScan(count)
+    if (count > ELEMENTS_PER_TURN) {
+      await caller.service.requestTurns.enter(count / ELEMENTS_PER_TURN, caller.account.turn)
+      checkConnected(caller.account)
+    }
     const nodes = new KafkaNodes(call)
     const topics = asked.map((topic) =>
       'config' in topic
@@ -101,7 +108,6 @@ const metadata = kafkaApi('Metadata', {
           }
         : topic,
     )
-    caller.meter.payScan(topics.reduce((sum, { partitions }) => sum + 1 + (partitions?.length ?? 0), 0))
     return { ...clusterOf(call, nodes, request), brokers: nodes.all, topics }
   },
   // A client takes a response without brokers for a broken one, and would never show the error.

@@ -8,18 +8,19 @@ import { auditError } from '../../service/audit.ts'
 import { Caller, ClientGone, newRequestId } from '../../service/caller.ts'
 import { chargeFailure, strangersTurn } from '../../service/gate.ts'
 import { ConnectionAccount } from '../../service/resources/connection-account.ts'
-import { draining, type ApiService } from '../../service/service.ts'
+import { draining, REQUESTS_PER_ITERATION, type ApiService } from '../../service/service.ts'
 import { apiKeysOf } from '../cluster/api-versions.ts'
-import type { KafkaApi, KafkaClient, SaslSecret } from '../handler.ts'
+import { ELEMENTS_PER_TURN, type KafkaApi, type KafkaClient, type SaslSecret } from '../handler.ts'
 import type { KafkaOptions } from '../options.ts'
 import { WireReader } from '../wire/cursors.ts'
 import { KAFKA_ERROR } from '../wire/errors.ts'
 import { FrameSplitter } from '../wire/frame-splitter.ts'
 import { LAYOUTS } from '../wire/generated/layouts.ts'
 import { includesVersion } from '../wire/layout.ts'
-import { MessageCodec, readFrameHead, type FrameHead } from '../wire/messages.ts'
+import { decodeRequest, MessageCodec, readFrameHead, type FrameHead } from '../wire/messages.ts'
 import { RunningCall, type CallParts } from './call.ts'
 import { ConnectionIdentity } from './identity.ts'
+import { REPORTS, type ReportQueues } from './reports.ts'
 
 const LIMITS = {
   known: { frameBytes: 32 * 1024 * 1024, elements: 65_536 },
@@ -28,8 +29,10 @@ const LIMITS = {
 /** A further pipelined request starts only below these. TCP then slows the client down, which costs less than errors. */
 const RUNNING_MAX = 64
 const RUNNING_BYTES_MAX = 2 * 1024 * 1024
-/** Handling this many elements costs about as much as one request. */
-const ELEMENTS_PER_TURN = 64
+/** About what an element takes in memory, with what its handler builds for it. On the wire it may take one byte. */
+const ELEMENT_BYTES = 256
+/** A request with more elements is decoded in an iteration of the event loop of its own. */
+const FEW_ELEMENTS = 256
 const NOT_HTTP =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nThis port is for Kafka clients. HTTP has another port.\n'
 /** The first two bytes of a TLS handshake. */
@@ -42,6 +45,7 @@ export interface ConnectionParts {
   readonly options: KafkaOptions
   /** By key. */
   readonly apis: ReadonlyMap<number, KafkaApi>
+  readonly reports: ReportQueues
   /** The client has broken the protocol, and is disconnected. */
   onViolation(address: string, reason: string): void
 }
@@ -146,7 +150,11 @@ export class KafkaConnection implements KafkaClient {
   #proceed(): void {
     if (this.#isServing) return this.#wake?.()
     this.#isServing = true
-    this.#serve().catch((error: unknown) => this.#fail(error))
+    this.#serve().catch((error: unknown) => {
+      this.#isServing = false
+      this.#fail(error)
+      this.#inputClaim.release()
+    })
   }
 
   /** Starts each request that has arrived. */
@@ -159,10 +167,11 @@ export class KafkaConnection implements KafkaClient {
         while (this.#running.length > 0) await this.#change()
         if (!this.#identity.isKnown) refusal = await this.#meet()
       }
-      if (!this.#isAllowed(input.nextLength) || !input.hasFrame) break
+      if (this.#isClosing || !this.#isAllowed(input.nextLength) || !input.hasFrame) break
       await (this.#answerBare === undefined ? this.#start(refusal) : this.#exchangeBare(this.#answerBare))
     }
     this.#isServing = false
+    if (this.#socket.closed) this.#inputClaim.release()
     this.#socket.resume()
     if ((this.#isClosing || this.#socket.readableEnded) && this.#running.length === 0)
       this.#socket.destroySoon()
@@ -196,28 +205,33 @@ export class KafkaConnection implements KafkaClient {
     const caller = this.#caller
     const frame = this.#input.take()
     if (!this.#input.hasFrame) this.#socket.resume()
-    const reader = new WireReader(frame, this.#limits.elements)
-    const head = readFrameHead(reader)
+    const head = readFrameHead(new WireReader(frame, 0))
     const api = this.#apiOf(head)
     const isPipelined = api.isPipelined === true
     while (!this.#isClosing && !this.#mayStart(isPipelined)) await this.#change()
     const waiting = this.#throttle(api) ?? (isPipelined ? undefined : this.#turn(1))
     if (waiting !== undefined) await waiting
     if (this.#isClosing) return
-    const isKnownVersion = includesVersion(LAYOUTS[api.name].versions, head.version)
-    const request = isKnownVersion
-      ? MessageCodec.of(api.name, 'request', head.version).read(reader)
-      : undefined
-    if (reader.elementCount > ELEMENTS_PER_TURN) await this.#turn(reader.elementCount / ELEMENTS_PER_TURN)
-    if (this.#isClosing) return
-
-    // Work that has begun cannot be undone, so its bytes move to a claim that is never evicted.
-    const claim = this.#parts.service.pools.bodies.claim(caller.account.holder)
+    let decoded = decodeRequest(frame, api.name, this.#limits.elements, FEW_ELEMENTS)
+    if (decoded === undefined) {
+      await this.#turn(REQUESTS_PER_ITERATION)
+      if (this.#isClosing) return
+      decoded = decodeRequest(frame, api.name, this.#limits.elements)!
+    }
+    const { request, elementCount } = decoded
+    const byteCount = frame.length + elementCount * ELEMENT_BYTES
+    const claim = caller.account.claim('bodies')
     this.#inputClaim.give(frame.length + 4)
-    if (!claim.take(frame.length)) return this.close()
-    const running: Running = { isPipelined, byteCount: frame.length, claim, response: undefined }
+    caller.account.grow(claim, byteCount)
+    if (elementCount > ELEMENTS_PER_TURN && !this.#isClosing)
+      await this.#turn(elementCount / ELEMENTS_PER_TURN)
+    if (this.#isClosing || caller.account.isEnded) return claim.release()
+
+    // A write that has begun cannot be undone. Other requests may wait for minutes, so they must be able to lose their room.
+    if (isPipelined) claim.pin()
+    const running: Running = { isPipelined, byteCount, claim, response: undefined }
     this.#running.push(running)
-    this.#runningBytes += frame.length
+    this.#runningBytes += byteCount
     if (request === undefined) return this.#finish(running, this.#newerApiVersions(head))
     caller.operationId = api.name
     this.#parts.options.traffic.kafkaRequested(api.name)
@@ -299,12 +313,19 @@ export class KafkaConnection implements KafkaClient {
     let response: Awaited<ReturnType<KafkaApi['handle']>>
     try {
       if (refusal !== undefined && api.isPublic !== true) throw await chargeFailure(this.#caller, refusal)
-      response = await api.handle(request, call)
+      response = await (REPORTS.has(api.name) ? this.#report(api, request, call) : api.handle(request, call))
     } catch (error) {
       response = api.reject(request, call.failure(error), call)
     }
     const throttleTimeMs = Math.min(this.#throttleMs(api), this.#parts.options.idleMs)
     return response && throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response
+  }
+
+  #report(api: KafkaApi, request: Parameters<KafkaApi['handle']>[0], call: RunningCall) {
+    return this.#parts.reports.run(this.#caller.account.turn, call.signal, async () => {
+      await this.#turn(REQUESTS_PER_ITERATION / 2)
+      return api.handle(request, call)
+    })
   }
 
   #finish(finished: Running, response: readonly Uint8Array[]): void {
@@ -352,7 +373,8 @@ export class KafkaConnection implements KafkaClient {
   #onClose(): void {
     this.close()
     this.#identity.close()
-    this.#inputClaim.release()
+    // A request that waits for its turn stays in memory until then.
+    if (!this.#isServing) this.#inputClaim.release()
     this.#caller.account.close()
     for (const state of this.#states.values()) (state as { close?(): void }).close?.()
     this.#wake?.()

@@ -20,6 +20,7 @@ type Struct = Record<string, unknown>
 /** The uuid that stands for none. */
 export const NO_UUID = '0'.repeat(32)
 const STRING_BYTES_MAX = 32_767
+const MESSAGE_BYTES_MAX = 256 * 1024
 
 function fixed<Value>(
   size: number,
@@ -164,6 +165,18 @@ function nullable(struct: WireCodec<Struct>): WireCodec<Struct | null> {
   }
 }
 
+/** A response can repeat one long message for each of 65,000 parts. The later parts get only their error code. */
+function rationed(message: WireCodec): WireCodec {
+  return {
+    ...message,
+    write(writer, text) {
+      const start = writer.length
+      message.write(writer, writer.messageBytes < MESSAGE_BYTES_MAX ? text : null)
+      writer.messageBytes += writer.length - start
+    },
+  }
+}
+
 function codecOf(type: FieldType, dialect: Dialect, isNullable: boolean): WireCodec {
   const lengths = dialect.isFlexible ? COMPACT_LENGTH : type === 'string' ? FIXED.int16 : FIXED.int32
   if (type === 'string') return sized(lengths, isNullable, STRING)
@@ -177,7 +190,8 @@ function codecOf(type: FieldType, dialect: Dialect, isNullable: boolean): WireCo
 export function structCodec(layout: readonly WireField[], dialect: Dialect): WireCodec<Struct> {
   const { version, isFlexible } = dialect
   const fields = layout.map(([name, type, first, last, more = {}]) => {
-    const codec = codecOf(type, dialect, includesVersion(more.nullable ?? [0, -1], version))
+    const whole = codecOf(type, dialect, includesVersion(more.nullable ?? [0, -1], version))
+    const codec = name === 'errorMessage' ? rationed(whole) : whole
     const fallback = 'default' in more ? more.default : codec.zero
     return { name, codec, fallback, tag: more.tag, isPresent: includesVersion([first, last], version) }
   })

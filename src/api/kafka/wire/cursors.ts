@@ -45,6 +45,8 @@ export class WireWriter {
   /** Read it only after `room`, which may replace it. */
   bytes = Buffer.allocUnsafe(FIRST_BUFFER_BYTES)
   length = 0
+  /** The part of `length` that error messages take. */
+  messageBytes = 0
   readonly #chunks: Uint8Array[] = []
   #start = 0
   #at = 0

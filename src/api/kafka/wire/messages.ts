@@ -1,8 +1,9 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { structCodec, type WireCodec } from './codec.ts'
-import { WireWriter, type WireReader } from './cursors.ts'
+import { WireReader, WireWriter } from './cursors.ts'
 import { LAYOUTS } from './generated/layouts.ts'
 import type { Messages } from './generated/types.ts'
+import { includesVersion } from './layout.ts'
 
 export type ApiName = keyof Messages
 export type Side = 'request' | 'response'
@@ -88,4 +89,21 @@ export class MessageCodec<Name extends ApiName, Of extends Side> {
 /** Reads the start of a request, after its length. */
 export function readFrameHead(reader: WireReader): FrameHead {
   return HEADS.request.read(reader) as unknown as FrameHead
+}
+
+/**
+ * Reads a whole request. It has no fields if its version is unknown. Returns undefined as soon as it finds more elements than
+ * `giveUpAbove`, which is cheap. Errors: MalformedBytesError, also for more than `elementsMax`.
+ */
+export function decodeRequest(frame: Buffer, name: ApiName, elementsMax: number, giveUpAbove = elementsMax) {
+  const reader = new WireReader(frame, Math.min(elementsMax, giveUpAbove))
+  const { version } = readFrameHead(reader)
+  try {
+    const isKnown = includesVersion(LAYOUTS[name].versions, version)
+    const request = isKnown ? MessageCodec.of(name, 'request', version).read(reader) : undefined
+    return { request, elementCount: reader.elementCount }
+  } catch (error) {
+    if (giveUpAbove < elementsMax && reader.elementCount > giveUpAbove) return undefined
+    throw error
+  }
 }

@@ -87,3 +87,13 @@ test('frames are found wherever the chunks end', () => {
   assert.deepEqual(found, frames)
   assert.equal(splitter.byteCount, 0)
 })
+
+test('a response repeats a long error message only for its first parts', () => {
+  const partitions = Array(65_000).fill({ errorCode: 29, errorMessage: 'x'.repeat(2_000) })
+  const codec = MessageCodec.of('DescribeProducers', 'response', 0)
+  const frame = Buffer.concat(codec.write({}, { topics: [{ partitions }] }))
+  assert.ok(frame.length < 1024 * 1024)
+  const read = codec.read(new WireReader(frame.subarray(8), Infinity)).topics[0]!.partitions
+  assert.equal(read[0]!.errorMessage!.length, 2_000)
+  assert.deepEqual([read.at(-1)!.errorCode, read.at(-1)!.errorMessage], [29, null])
+})
