@@ -37,7 +37,7 @@ export async function fuzz(target: FuzzTarget, random: Random, index: number): P
   const topic = `topic-${index}`
   let client = await target.connect()
   const groupId = `${topic}-${random.integer(1e9)}`
-  /** What responses have told, under the names that requests have for it. */
+  /** What responses have reported, under the names that requests have for it. */
   const known: Record<string, unknown> = { topicId: '' }
   const send = async (name: ApiName, rate: number): Promise<void> => {
     const { versions, request: layout } = LAYOUTS[name]
@@ -101,12 +101,14 @@ function validRequest(name: ApiName, topic: string, groupId: string, known: Reco
   }
 }
 
-function learn(known: Record<string, unknown>, name: ApiName, response: Record<string, any>): void {
-  if (name === 'Metadata') known['topicId'] ||= response['topics'][0]?.topicId ?? ''
+function learn(known: Record<string, unknown>, name: ApiName, answer: object): void {
+  const response = answer as Record<string, unknown>
+  if (name === 'Metadata')
+    known['topicId'] ||= (response['topics'] as { topicId: string }[])[0]?.topicId ?? ''
   if (response['memberId']) known['memberId'] = response['memberId']
   if (response['errorCode'] !== 0) return
   for (const field of ['generationId', 'memberEpoch', 'producerId', 'producerEpoch'])
-    if (response[field] >= 0) known[field] = response[field]
+    if (Number(response[field]) >= 0) known[field] = response[field]
   if (name === 'ShareFetch' || name === 'ShareAcknowledge')
     known['shareSessionEpoch'] = Number(known['shareSessionEpoch'] ?? 0) + 1
 }
