@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CheckOutcome } from '../prepare.ts'
@@ -13,6 +14,8 @@ const ADMIN_PARTS =
   DescribeConsumerGroups_with_authorized_ops DeleteGroups DeleteConsumerGroupOffsets ListOffsets AlterConsumerGroupOffsets
   ListConsumerGroupOffsets UserScramCredentials`.split(/\s+/)
 
+/** In 0033, a consumer creates deleted topics again if their deletion is slow. 0041 writes 500 MB, which slows down all others. */
+const ALONE = ['0033', '0041']
 /** Most tests mainly wait. */
 const TESTS_AT_ONCE = 10
 /** A row of the runner's last table. A colour code precedes the name. */
@@ -29,16 +32,17 @@ export async function checkWithLibrdkafka(protocol: 'classic' | 'consumer'): Pro
   return Scene.run(
     async (scene) => {
       const runner = new Runner(scene, program, protocol)
-      const omitted = ['0081', ...excusedTests('librdkafka')]
+      const omitted = ['0081', ...ALONE, ...excusedTests('librdkafka')]
       const waiting = [...(await runner.testNumbers()), ...ADMIN_PARTS].filter(
         (test) => !omitted.includes(test),
       )
       const results = new Map<string, Result>()
+      for (const test of ALONE) results.set(test, await runner.run(test))
       const work = async (): Promise<void> => {
         for (let test; (test = waiting.shift()) !== undefined;) results.set(test, await runner.run(test))
       }
       await Promise.all(Array.from({ length: TESTS_AT_ONCE }, work))
-      // Some tests assert durations, and can fail while another one writes 500 MB.
+      // Some tests assert durations, and can fail on a busy machine.
       const disturbed = [...results.keys()].filter((test) => results.get(test) === 'failed')
       for (const test of disturbed) results.set(test, await runner.run(test))
       return `${judge('librdkafka', results)}. Repeated alone: ${disturbed.join(', ') || 'none'}`
@@ -66,7 +70,10 @@ class Runner {
   }
 
   async testNumbers(): Promise<Set<string>> {
-    const table = await this.#table('list', { TESTS: 'none' })
+    // The runner has no command that lists its tests, but it names those that it must skip.
+    const numbers = Array.from({ length: 1_000 }, (_, number) => String(number).padStart(4, '0'))
+    const table = await this.#table('list', { TESTS_SKIP: numbers.join(',') })
+    assert.ok(table.size > 0, 'The test-runner has listed no tests.')
     return new Set([...table.keys()].map((name) => name.slice(0, 4)))
   }
 
