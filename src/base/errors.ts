@@ -44,6 +44,11 @@ export function hasCode(error: unknown, code: ErrorCode): error is SynodError {
   return error instanceof SynodError && error.code === code
 }
 
+/** For `catch`, where the work is optional or is tried again later. Any other error is a bug, and stays fatal. */
+export function ignoreExpected(error: unknown): undefined {
+  if (!(error instanceof SynodError)) throw error
+}
+
 export function configError({ field, detail, hint }: ConfigProblem): SynodError {
   return new SynodError('invalid-config', detail, { hint, facts: { field } })
 }

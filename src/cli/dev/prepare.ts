@@ -144,15 +144,15 @@ async function chooseKafkaPorts(
   const kept = kafkaPort === undefined ? known : []
   const next = kept.length === 0 ? first : Math.max(...kept) + 1
   const ports = [...kept, ...Array.from({ length: count - kept.length }, (_, index) => next + index)]
-  for (const each of ports) {
+  for (const [index, each] of ports.entries()) {
     if (!except.has(each) && (await isPortFree(each, host))) continue
     const sentence = `Port ${each} on ${host} is taken by another process`
     if (kafkaPort !== undefined)
       throw new CommandError(EXIT.unavailable, `${sentence}.`, {
         hint: 'Choose other ports with --kafka-port, or free ones with --kafka-port 0.',
       })
-    notes.push(`${sentence}: Kafka clients get other ports.`)
-    return freePorts(count, host, except)
+    ports[index] = (await freePorts(1, host, new Set([...except, ...ports])))[0]!
+    notes.push(`${sentence}: Kafka clients get port ${ports[index]} instead.`)
   }
   return ports
 }

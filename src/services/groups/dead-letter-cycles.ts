@@ -1,6 +1,5 @@
-import { configError } from '../../base/errors.ts'
+import { ignoreExpected, configError } from '../../base/errors.ts'
 import type { Topic } from '../../base/topic.ts'
-import { ignoreExpected } from './coordinator/errors.ts'
 import type { ShardLeadership } from './coordinator/leadership.ts'
 import type { ShardRouter } from './shard-router.ts'
 

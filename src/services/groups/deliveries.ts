@@ -1,11 +1,10 @@
 import type { Traffic } from '../../base/observability/traffic.ts'
-import { hasCode, isTransient } from '../../base/errors.ts'
+import { hasCode, ignoreExpected, isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
 import { GROUP_LIMITS, termsOf } from './port/settings.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
-import { ignoreExpected } from './coordinator/errors.ts'
 import {
   COLLECT_WAIT_MS,
   shifted,

@@ -1,7 +1,7 @@
+import { ignoreExpected } from '../../base/errors.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { WaitSignal } from '../../base/time/light-abort.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
-import { ignoreExpected } from './coordinator/errors.ts'
 import {
   RETRY,
   shifted,

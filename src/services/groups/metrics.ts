@@ -1,7 +1,7 @@
+import { ignoreExpected } from '../../base/errors.ts'
 import type { Metrics, Sample } from '../../base/observability/metrics.ts'
 import type { Topic } from '../../base/topic.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
-import { ignoreExpected } from './coordinator/errors.ts'
 import { eachOf, measure, partitionViews, totalLag } from './coordinator/reports/status.ts'
 import { recordTrims } from './coordinator/topic-sync.ts'
 import type { ConsumerGroup } from './machine/state.ts'

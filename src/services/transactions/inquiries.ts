@@ -1,5 +1,5 @@
+import { ignoreExpected } from '../../base/errors.ts'
 import type { Node } from '../../replication/node.ts'
-import { ignoreExpected } from '../groups/coordinator/errors.ts'
 import type { Participant, TransactionRef } from '../log/port/transaction.ts'
 import { isParticipant } from './marker-sender.ts'
 

@@ -1,3 +1,4 @@
+import { ignoreExpected } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import { sleep } from '../../base/time/clock.ts'
@@ -5,7 +6,6 @@ import { notLeader } from '../../replication/errors.ts'
 import type { HostedGroup } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { jsonCodec, type Call } from '../../replication/routing/call.ts'
-import { ignoreExpected } from '../groups/coordinator/errors.ts'
 import type { Marker, Participant } from '../log/port/transaction.ts'
 
 const MARKERS_PER_CALL = 1_000

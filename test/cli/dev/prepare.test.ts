@@ -62,11 +62,27 @@ describe('prepareCluster', () => {
     })
     assert.deepEqual(grown.cluster.brokers.slice(0, 3), cluster.brokers)
     assert.deepEqual(pluck(grown.cluster.brokers, 'id'), [1, 2, 3, 4, 5])
-    assert.equal(new Set(grown.cluster.brokers.flatMap((broker) => Object.values(broker))).size, 15)
+    assert.equal(new Set(grown.cluster.brokers.flatMap((broker) => Object.values(broker))).size, 20)
     for (const id of [4, 5]) mkdirSync(join(folder, `broker-${id}`))
     forgetBroker(folder, '5')
     const again = await unlessTaken(() => prepareCluster(folder, { brokers: 5, host: HOST }))
     assert.deepEqual(pluck(again.cluster.brokers, 'id'), [1, 2, 3, 4, 6])
+  })
+
+  test('replaces a Kafka port that is taken, unless the user has named it', async (t) => {
+    const folder = tempDir(t)
+    const before = (await prepareCluster(folder, { brokers: 1, port: 0, host: HOST })).cluster.brokers[0]!
+    const kafkaPort = before.kafkaPort!
+    const other = createServer().listen(kafkaPort, HOST)
+    t.after(() => other.close())
+    await once(other, 'listening')
+    await assert.rejects(
+      prepareCluster(folder, { port: 0, kafkaPort, host: HOST }),
+      /is taken by another process/,
+    )
+    const { cluster, notes } = await prepareCluster(folder, { port: 0, host: HOST })
+    assert.notEqual(cluster.brokers[0]!.kafkaPort, kafkaPort)
+    assert.match(notes.join(), /Kafka clients get/)
   })
 
   test('explains how to shrink a cluster', async (t) => {

@@ -97,7 +97,7 @@ describe('key grants', () => {
       assert.ok(!may(list, 'read', topic) && !may(list, 'produce', topic), topic)
       for (const requirement of Object.keys(REQUIREMENTS) as Requirement[])
         assert.ok(
-          requirement === 'join' ||
+          permits(['join:*'], requirement, { topic, group: 'g' }) ||
             acceptsKeyGrants(requirement) ||
             !permits(list, requirement, { topic, group: 'g', keys: ['k'] }),
         )

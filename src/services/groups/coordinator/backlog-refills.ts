@@ -1,6 +1,5 @@
 import type { Backlog, ConsumerGroup } from '../machine/state.ts'
-import { hasCode } from '../../../base/errors.ts'
-import { ignoreExpected } from './errors.ts'
+import { hasCode, ignoreExpected } from '../../../base/errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { isSelected, keyHashes } from './lease-logs.ts'
 

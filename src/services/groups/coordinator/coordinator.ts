@@ -1,6 +1,6 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
-import { ignoreExpected } from './errors.ts'
 import { Fetches } from './fetches.ts'
 import { ClassicRequests } from './kafka/classic-requests.ts'
 import { KafkaSessions } from './kafka/sessions.ts'

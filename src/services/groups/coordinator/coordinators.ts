@@ -1,3 +1,4 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import { notLeader } from '../../../replication/errors.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
 import { Ticker } from '../../../base/time/ticker.ts'
@@ -7,7 +8,6 @@ import { encodeCommands } from '../machine/entry-codec.ts'
 import { encodeStateCopy } from '../machine/rows.ts'
 import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import { Coordinator } from './coordinator.ts'
-import { ignoreExpected } from './errors.ts'
 import { COMMAND_TIMEOUT_MS, ShardLeadership, type CoordinatorHost } from './leadership.ts'
 import type { Shard, ShardTopic } from './shard.ts'
 

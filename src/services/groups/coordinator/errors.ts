@@ -21,8 +21,3 @@ export function requireVerdict<Status extends object>(status: Status): Status {
     hint: 'Ask a broker of that version, or upgrade the remaining brokers.',
   })
 }
-
-/** For `catch`, where the work is optional or is tried again later. Any other error is a bug, and stays fatal. */
-export function ignoreExpected(error: unknown): undefined {
-  if (!(error instanceof SynodError)) throw error
-}

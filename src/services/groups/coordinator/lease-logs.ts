@@ -1,12 +1,12 @@
 // Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
 import { crc32 } from 'node:zlib'
+import { ignoreExpected } from '../../../base/errors.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { CommittedBatch } from '../../log/port/record.ts'
 import { matcherOf } from '../../log/port/selection.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, positionIn, unreadCount } from '../machine/policy.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 
 /** The size of the records that one lease reads for their keys. */

@@ -1,3 +1,4 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import type { Compaction } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { positionIn } from '../machine/policy.ts'
@@ -5,7 +6,6 @@ import { lowerBound } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import type { RecordsAhead } from '../machine/views.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
-import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { keyHashes } from './lease-logs.ts'
 

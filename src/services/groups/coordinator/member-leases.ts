@@ -1,7 +1,7 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import { claimOf } from '../port/groups.ts'
 import { memberView } from '../machine/queries.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { digestOf, TRUST_SHARE, type MemberBeat, type MemberId, type MemberState } from './member-messages.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'

@@ -1,7 +1,7 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import { sharedRun } from '../../../base/time/shared-run.ts'
 import type { LogRange } from '../machine/commands.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import type { Alarm } from '../../../replication/shards/shard-time.ts'
 

@@ -1,9 +1,9 @@
 // Finishes the waiting and parked records that compaction or erasure has removed. No lease would ever look at a parked one.
+import { ignoreExpected } from '../../../base/errors.ts'
 import type { Compaction } from '../consumed/topic-ranges.ts'
 import type { RecordId } from '../port/status.ts'
 import { toRuns } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
-import { ignoreExpected } from './errors.ts'
 import type { ShardLeadership } from './leadership.ts'
 import { lookaheadOf } from './lookahead.ts'
 

@@ -1,8 +1,7 @@
-import { hasCode, isTransient, SynodError } from '../../../base/errors.ts'
+import { hasCode, ignoreExpected, isTransient, SynodError } from '../../../base/errors.ts'
 import { sleep, type Clock } from '../../../base/time/clock.ts'
 import type { GroupMember, MemberCommit, MemberListener } from '../port/groups.ts'
 import { termsOf } from '../port/settings.ts'
-import { ignoreExpected } from '../coordinator/errors.ts'
 import {
   digestOf,
   TRUST_SHARE,

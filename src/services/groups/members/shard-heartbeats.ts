@@ -1,5 +1,5 @@
+import { ignoreExpected } from '../../../base/errors.ts'
 import type { Clock, Timer } from '../../../base/time/clock.ts'
-import { ignoreExpected } from '../coordinator/errors.ts'
 import type { MemberHeartbeat, MemberBeat, MemberReply, MemberState } from '../coordinator/member-messages.ts'
 
 const RETRY_MS = 250

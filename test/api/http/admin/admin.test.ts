@@ -181,7 +181,7 @@ test('the cluster and its brokers are shown', async (t) => {
     .expect(fields({ controller: undefined }))
   const { items } = (await api.get('/v1/brokers')).body
   assert.equal(items.map(({ id }: { id: string }) => id).join(), '1,2,3')
-  await api.get('/v1/brokers/2').expect(items[1])
+  await api.get('/v1/brokers/2').expect(fields({ id: '2', url: items[1].url, state: 'alive' }))
   await api.get('/v1/brokers/9').expect(problem('not-found'))
   await api.post('/v1/brokers/2/kill').expect(problem('not-found'))
   await ports.topics.add('t', 2)

@@ -1,6 +1,6 @@
+import { ignoreExpected } from '../../../../base/errors.ts'
 import type { ClassicMember, KafkaConsumer } from '../../machine/kafka/state.ts'
 import type { KafkaCommand } from '../../machine/kafka/commands.ts'
-import { ignoreExpected } from '../errors.ts'
 import type { ShardLeadership } from '../leadership.ts'
 import type { Alarm } from '../../../../replication/shards/shard-time.ts'
 

@@ -1,4 +1,5 @@
 // Combines the state of a group with the logs that it consumes.
+import { ignoreExpected } from '../../../../base/errors.ts'
 import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../../port/status.ts'
 import type { Topic } from '../../../../base/topic.ts'
 import { heldByKey, isUndecided, memberPartitions, partitionView } from '../../machine/queries.ts'
@@ -7,7 +8,6 @@ import type { ConsumerGroup, GroupPartition } from '../../machine/state.ts'
 import type { GroupPartitionView } from '../../machine/views.ts'
 import type { Coordinator } from '../coordinator.ts'
 import { deadLetterObstacle } from '../dead-letters.ts'
-import { ignoreExpected } from '../errors.ts'
 import { classicMemberStatuses, kafkaUseOf } from '../kafka/status.ts'
 import type { GroupKey, ShardLeadership } from '../leadership.ts'
 import { CALL_SCAN_BYTES, lookaheadOf } from '../lookahead.ts'

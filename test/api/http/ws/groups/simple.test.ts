@@ -85,7 +85,7 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
 
   test('invalid parameters fail the handshake', async (t) => {
     const scene = await open(t, { config: {} })
-    for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%20x'])
+    for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%0Ax'])
       await assert.rejects(scene.joinSimple(query), /400/)
     await assert.rejects(scene.joinSimple('&mode=queue'), /409/)
     await assert.rejects(once(new WebSocket(scene.simpleUrl('').replace('group=', 'member=')), 'open'), /400/)
