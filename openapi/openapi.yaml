@@ -2822,7 +2822,7 @@ components:
           format: int64
         hasGaps:
           type: boolean
-          description: True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+          description: True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
         sizeBytes:
           type: integer
           minimum: 0
@@ -2866,7 +2866,7 @@ components:
           format: int64
         hasGaps:
           type: boolean
-          description: True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+          description: True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
         sizeBytes:
           type: integer
           minimum: 0
@@ -2957,7 +2957,7 @@ components:
           format: int64
         hasGaps:
           type: boolean
-          description: True if compaction or an erasure may have left offsets without a record. Otherwise omitted.
+          description: True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.
       required:
         - partition
         - replicas

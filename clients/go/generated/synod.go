@@ -3288,8 +3288,8 @@ type LeasedRecord struct {
 	// Fence Grows whenever a partition of an ordered group changes hands.
 	Fence *int64 `json:"fence,omitempty"`
 
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
 
 	// HeadersBase64 The headers whose values are not UTF-8, in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
@@ -3456,7 +3456,7 @@ type Page struct {
 
 // Partition defines model for Partition.
 type Partition struct {
-	// HasGaps True if compaction or an erasure may have left offsets without a record. Otherwise omitted.
+	// HasGaps True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
 	// HighWatermark The first offset that is not yet readable.
@@ -3673,8 +3673,8 @@ type Record struct {
 	// ContentType The content type that the producer sent.
 	ContentType *string `json:"contentType,omitempty"`
 
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
 
 	// HeadersBase64 The headers whose values are not UTF-8, in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
@@ -3734,8 +3734,8 @@ type RecordInput struct {
 	// ExpectedKeyOffset Store the batch only if the latest record of this key has this offset; -1 if the key must have no value. All records of the batch must go to one partition. It needs `keyIndex`, and an ingest rejects it.
 	ExpectedKeyOffset *int64 `json:"expectedKeyOffset,omitempty"`
 
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
 
 	// HeadersBase64 More headers, with values of any bytes in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
@@ -4316,7 +4316,7 @@ type TopicSpec struct {
 
 // TopicStats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
 type TopicStats struct {
-	// HasGaps True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+	// HasGaps True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
 	// Leaders The leader of each partition, or null if none is known.
@@ -4355,7 +4355,7 @@ type TopicSummary struct {
 
 // TopicTotals Only with `stats=true`. Covers the topics of all pages.
 type TopicTotals struct {
-	// HasGaps True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.
+	// HasGaps True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.
 	HasGaps *bool `json:"hasGaps,omitempty"`
 
 	// MissingPartitions Partitions that the sums omit, because none of their replicas responded.
@@ -4391,8 +4391,8 @@ type TransactionRecord struct {
 	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
 	ContentType *string `json:"contentType,omitempty"`
 
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
 
 	// HeadersBase64 More headers, with values of any bytes in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
@@ -4475,8 +4475,8 @@ type UnfinishedRecord struct {
 	// ContentType The content type that the producer sent.
 	ContentType *string `json:"contentType,omitempty"`
 
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
 
 	// HeadersBase64 The headers whose values are not UTF-8, in base64.
 	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
@@ -18194,6 +18194,7 @@ type FetchNextResponse200Headers struct {
 	RecordKey           *string
 	RecordKeyBase64     *string
 	RecordOffset        string
+	RecordOmitted       *string
 	RecordPartition     string
 	RecordTimestamp     string
 	RecordTombstone     *string
@@ -18767,6 +18768,7 @@ type GetValueResponse200Headers struct {
 	RecordKey           *string
 	RecordKeyBase64     *string
 	RecordOffset        string
+	RecordOmitted       *string
 	RecordPartition     string
 	RecordTimestamp     string
 }
@@ -19174,6 +19176,7 @@ type ReadRecordResponse200Headers struct {
 	RecordKey           *string
 	RecordKeyBase64     *string
 	RecordOffset        string
+	RecordOmitted       *string
 	RecordPartition     string
 	RecordSlot          *string
 	RecordTimestamp     string
@@ -23542,6 +23545,13 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 			}
 			headers.RecordOffset = value
 		}
+		if values := rsp.Header.Values("Record-Omitted"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Omitted", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOmitted = &value
+		}
 		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Partition", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -24091,6 +24101,13 @@ func ParseGetValueResponse(rsp *http.Response) (*GetValueResponse, error) {
 			}
 			headers.RecordOffset = value
 		}
+		if values := rsp.Header.Values("Record-Omitted"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Omitted", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOmitted = &value
+		}
 		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Partition", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -24542,6 +24559,13 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 				return nil, err
 			}
 			headers.RecordOffset = value
+		}
+		if values := rsp.Header.Values("Record-Omitted"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Omitted", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordOmitted = &value
 		}
 		if values := rsp.Header.Values("Record-Partition"); len(values) > 0 {
 			var value string

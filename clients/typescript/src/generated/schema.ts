@@ -3064,7 +3064,7 @@ export interface components {
              * @description The number of retained records.
              */
             records?: number;
-            /** @description True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted. */
+            /** @description True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted. */
             hasGaps?: boolean;
             /**
              * Format: int64
@@ -3099,7 +3099,7 @@ export interface components {
              * @description The number of retained records.
              */
             records: number;
-            /** @description True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted. */
+            /** @description True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted. */
             hasGaps?: boolean;
             /**
              * Format: int64
@@ -3159,7 +3159,7 @@ export interface components {
              * @description Bytes on the leader’s disk.
              */
             sizeBytes?: number;
-            /** @description True if compaction or an erasure may have left offsets without a record. Otherwise omitted. */
+            /** @description True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted. */
             hasGaps?: boolean;
         };
         TopicSpec: {

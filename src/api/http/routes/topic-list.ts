@@ -56,7 +56,7 @@ const sums = {
     .boolean()
     .optional()
     .describe(
-      'True if `records` is only an upper bound, because of compaction or an erasure. Otherwise omitted.',
+      'True if `records` is only an upper bound, because of compaction, an erasure or a transaction. Otherwise omitted.',
     ),
   sizeBytes: count('The size of one replica of each partition.'),
   recordsPerSecond: currentRate,

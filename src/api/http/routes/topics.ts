@@ -64,7 +64,7 @@ const partitionSchema = z
       .boolean()
       .optional()
       .describe(
-        'True if compaction or an erasure may have left offsets without a record. Otherwise omitted.',
+        'True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.',
       ),
   })
   .openapi('Partition')
