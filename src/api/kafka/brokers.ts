@@ -1,5 +1,8 @@
 import type { KafkaCall } from './handler.ts'
 
+/** About as long as Kafka lists a broker that has crashed. */
+const LISTED_AFTER_DEATH_MS = 10_000
+
 export interface KafkaNode {
   readonly nodeId: number
   readonly host: string
@@ -12,6 +15,11 @@ export class KafkaNodes {
   readonly self: KafkaNode
   /** The live brokers that have a Kafka port. It always has this one. */
   readonly all: readonly KafkaNode[]
+  /**
+   * For Metadata: also those that were alive a moment ago. A transactional producer of librdkafka waits for ever if its group's
+   * coordinator leaves the list before it has asked for another.
+   */
+  readonly listed: readonly KafkaNode[]
   readonly #byId: ReadonlyMap<number, KafkaNode>
   readonly #alive: ReadonlySet<number>
 
@@ -24,14 +32,18 @@ export class KafkaNodes {
     }
     this.self = { nodeId: cluster.broker, ...options.address(), rack: rackOf(cluster.broker) }
     const alive = members.filter(({ state }) => state === 'alive')
-    const others = alive.flatMap(({ id, kafka }) =>
-      kafka === undefined || id === cluster.broker || options.isOnlyAddress
-        ? []
-        : [{ nodeId: id, ...kafka, rack: rackOf(id) }],
-    )
-    this.all = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
-    this.#byId = new Map(this.all.map((node) => [node.nodeId, node]))
     this.#alive = new Set(alive.map(({ id }) => id))
+    const nowMs = performance.now()
+    const others = members.flatMap(({ id, kafka }) => {
+      const isRecent =
+        this.#alive.has(id) || nowMs - (options.aliveAtMs.get(id) ?? -Infinity) < LISTED_AFTER_DEATH_MS
+      return kafka === undefined || id === cluster.broker || options.isOnlyAddress || !isRecent
+        ? []
+        : [{ nodeId: id, ...kafka, rack: rackOf(id) }]
+    })
+    this.listed = [this.self, ...others].sort((a, b) => a.nodeId - b.nodeId)
+    this.all = this.listed.filter((node) => node === this.self || this.#alive.has(node.nodeId))
+    this.#byId = new Map(this.all.map((node) => [node.nodeId, node]))
   }
 
   isAlive(broker: number): boolean {

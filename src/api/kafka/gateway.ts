@@ -13,6 +13,7 @@ export type KafkaSettings = Partial<KafkaOptions> & Pick<KafkaOptions, 'address'
 const KAFKA_LEVEL = 3
 /** Any caller can cause these lines. */
 const WARNING_PAUSE_MS = 10_000
+const BROKER_CHECK_MS = 1_000
 const NEEDS_TLS = 'This port requires TLS. Set the client’s security.protocol to SASL_SSL or SSL.'
 
 /** The broker's server for Kafka clients. It shares its pools, and its limit on connections, with the HTTP gateway. */
@@ -20,10 +21,12 @@ export class KafkaGateway {
   readonly #parts: ConnectionParts
   readonly #listener: Listener
   readonly #connections = new Set<KafkaConnection>()
+  readonly #aliveAtMs = new Map<number, number>()
+  #watchingBrokers: NodeJS.Timeout | undefined
   #warnedAtMs = -Infinity
 
   constructor(service: ApiService, connections: Pool, settings: KafkaSettings) {
-    const options = { ...DEFAULT_KAFKA_OPTIONS, ...settings }
+    const options = { ...DEFAULT_KAFKA_OPTIONS, ...settings, aliveAtMs: this.#aliveAtMs }
     this.#parts = {
       service,
       options,
@@ -46,11 +49,13 @@ export class KafkaGateway {
   /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
   async listen(address: { readonly host: string; readonly port: number }): Promise<number> {
     await this.#listener.listen(address)
+    this.#watchingBrokers = setInterval(() => this.#noteLiveBrokers(), BROKER_CHECK_MS).unref()
     return this.#listener.port
   }
 
   /** Waits up to `drainMs` for running requests, then closes all connections. */
   async close(drainMs: number): Promise<void> {
+    clearInterval(this.#watchingBrokers)
     const closed = this.#listener.close()
     for (const connection of this.#connections) connection.drain()
     const cutOff = setTimeout(() => this.#connections.forEach((connection) => connection.close()), drainMs)
@@ -73,6 +78,11 @@ export class KafkaGateway {
     const connection = new KafkaConnection(socket, this.#listener.placeOf(socket), this.#parts)
     this.#connections.add(connection)
     socket.once('close', () => this.#connections.delete(connection))
+  }
+
+  #noteLiveBrokers(): void {
+    for (const { id, state } of this.#parts.service.ports.cluster.brokers())
+      if (state === 'alive') this.#aliveAtMs.set(id, performance.now())
   }
 
   #warn(facts: Record<string, unknown>, sentence: string): void {

@@ -19,5 +19,7 @@ export const DEFAULT_KAFKA_OPTIONS = {
 export interface KafkaOptions extends Readonly<typeof DEFAULT_KAFKA_OPTIONS> {
   /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly address: () => KafkaAddress
+  /** When each broker was last seen alive, by `performance.now()`. */
+  readonly aliveAtMs: ReadonlyMap<number, number>
   readonly log: Pick<Logger, 'info' | 'warn' | 'error'>
 }

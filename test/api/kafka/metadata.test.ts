@@ -5,6 +5,7 @@ import { eventually } from '../../support/eventually.ts'
 import { startKafkaCluster } from './support/kafka-cluster.ts'
 
 const cluster = await startKafkaCluster({ after }, 3, { autoCreateTopics: true, 'kafka.partitions': '4' })
+const startedAtMs = performance.now()
 const client = await cluster.connect()
 const orders = await cluster.topic('orders', 3)
 
@@ -90,17 +91,21 @@ test('with kafka.onlyAddress, a broker names itself as the leader of everything'
   assert.deepEqual([controllerId, ...topics[0]!.partitions.map(({ leaderId }) => leaderId)], [2, 2, 2, 2])
 })
 
-test('a stopped broker is no longer named, and other brokers take its partitions', async () => {
+test('other brokers take the partitions of a stopped one at once, but it stays listed for a moment', async () => {
+  const ask = async () => {
+    const { brokers, topics } = await client.call('Metadata', { topics: [{ name: 'orders' }] })
+    return { listed: brokers.map(({ nodeId }) => nodeId), partitions: topics[0]!.partitions }
+  }
+  // The brokers look at each other once per second.
+  await eventually(() => assert.ok(performance.now() - startedAtMs > 1_500))
   await cluster.brokers[2]!.stop()
   await eventually(async () => {
-    const { brokers, topics } = await client.call('Metadata', { topics: [{ name: 'orders' }] })
-    assert.deepEqual(
-      brokers.map(({ nodeId }) => nodeId),
-      [1, 2],
-    )
-    for (const { leaderId, offlineReplicas } of topics[0]!.partitions) {
+    const { listed, partitions } = await ask()
+    for (const { leaderId, offlineReplicas } of partitions) {
       assert.ok([1, 2].includes(leaderId))
       assert.deepEqual(offlineReplicas, [3])
     }
+    assert.deepEqual(listed, [1, 2, 3])
   })
+  await eventually(async () => assert.deepEqual((await ask()).listed, [1, 2]), { timeoutMs: 60_000 })
 })

@@ -108,7 +108,7 @@ const metadata = kafkaApi('Metadata', {
           }
         : topic,
     )
-    return { ...clusterOf(call, nodes, request), brokers: nodes.all, topics }
+    return { ...clusterOf(call, nodes, request), brokers: nodes.listed, topics }
   },
   // A client takes a response without brokers for a broken one, and would never show the error.
   reject: ({ topics }, failure, call) => ({
