@@ -5,8 +5,9 @@ import { BatchProducer, type AdmitBatch } from '../../service/produce/batch-prod
 import { produceRulesOf } from '../admin/topic-config.ts'
 import { kafkaApi, type KafkaCall } from '../handler.ts'
 import { ProduceTransaction } from '../transactions/partitions.ts'
-import { KafkaError, type KafkaFailure } from '../wire/errors.ts'
+import { KafkaError } from '../wire/errors.ts'
 import type { Request, Response } from '../wire/messages.ts'
+import { BatchOutcomes, type PartitionOutcome, type StartedBatch } from './batch-outcomes.ts'
 import { readBatchHeader, readBatchRecords } from './batch-reader.ts'
 import { loadCodec } from './compression.ts'
 import { findPartitions, partitionTurn } from './named-partitions.ts'
@@ -15,8 +16,6 @@ const TOPIC_IDS_FROM = 13
 /** Every write waits for a majority. With 0, only the client does not. */
 const ACKS = [0, 1, -1]
 const RECORD_ERRORS_MAX = 1_000
-
-type PartitionOutcome = KafkaFailure | { readonly baseOffset: number; readonly logAppendTimeMs: number }
 
 interface Write {
   readonly request: Request<'Produce'>
@@ -36,15 +35,14 @@ export const produceRecords = kafkaApi('Produce', {
     const started = await connection
       .state(BatchProducer)
       .inOrder(caller, (admit) => startAll({ request, call, admit }))
-    const outcomes: PartitionOutcome[] = []
-    for (const outcome of started) outcomes.push(await outcome)
+    const outcomes = await connection.state(BatchOutcomes).collect(started)
     return respond(request, call, (position) => outcomes[position]!)
   },
   reject: (request, failure, call) => respond(request, call, () => failure),
 })
 
 /** Returns the future outcome of each partition, in the order of the request. None of them rejects. */
-async function startAll(write: Write): Promise<(PartitionOutcome | Promise<PartitionOutcome>)[]> {
+async function startAll(write: Write): Promise<StartedBatch[]> {
   const { request, call } = write
   const named = request.topicData.map(({ name, topicId, partitionData }) => ({
     name,
@@ -57,14 +55,18 @@ async function startAll(write: Write): Promise<(PartitionOutcome | Promise<Parti
     request.transactionalId === null
       ? undefined
       : new ProduceTransaction(call, request.transactionalId, found)
-  const started: Awaited<ReturnType<typeof startAll>> = []
+  const started: StartedBatch[] = []
   for (const { topic, partition, entry, failure } of found) {
+    const group = topic?.partitions[partition]?.group
     try {
-      started.push(
-        failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome,
-      )
+      const outcome =
+        failure ?? (await start(write, { topic, partition, bytes: entry.records }, transactions)).outcome
+      started.push({ group, outcome })
     } catch (error) {
-      started.push(hasCode(error, 'key-required') ? keylessRecords(call, error) : call.failure(error))
+      started.push({
+        group,
+        outcome: hasCode(error, 'key-required') ? keylessRecords(call, error) : call.failure(error),
+      })
       await partitionTurn(call)
     }
   }

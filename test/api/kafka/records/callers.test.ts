@@ -196,3 +196,19 @@ test('headers count in the write queue with their memory, and a batch that waits
   release()
   assert.deepEqual(pluck(await outcomes, 'baseOffset'), [0, 1])
 })
+
+test('the batches in flight behind a failed one are to be sent again, and only a later gap is reported', async (t) => {
+  const { log, topic, connect } = await open(t)
+  const client = await connect()
+  const send = (seq: number) =>
+    produceTo(client, topic, recordBatch(['a'], { producer: { id: 7, epoch: 0, seq } }))
+  await send(0)
+  log.beforeAppend = () => Promise.reject(new SynodError('outcome-unknown', 'The reply was lost.'))
+  assert.equal((await send(1)).errorCode, KAFKA_ERROR.REQUEST_TIMED_OUT)
+  log.beforeAppend = () => Promise.resolve()
+  assert.deepEqual(pluck(await Promise.all([2, 3, 4, 5, 6].map(send)), 'errorCode'), [
+    ...Array(4).fill(KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER),
+    KAFKA_ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER,
+  ])
+  assert.deepEqual(pluck(await Promise.all([1, 2].map(send)), 'baseOffset'), [1, 2])
+})

@@ -1,0 +1,59 @@
+import type { GroupId } from '../../../base/ids.ts'
+import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
+import { KAFKA_ERROR, type KafkaFailure } from '../wire/errors.ts'
+
+export type PartitionOutcome =
+  | KafkaFailure
+  | { readonly baseOffset: number; readonly logAppendTimeMs: number }
+
+export interface StartedBatch {
+  /** Undefined if there is no such partition. */
+  readonly group: GroupId | undefined
+  readonly outcome: PartitionOutcome | Promise<PartitionOutcome>
+}
+
+/** An idempotent producer has at most five batches of a partition in flight. */
+const FOLLOWERS_MAX = 4
+const RETRIED = new Set<number>([
+  KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
+  KAFKA_ERROR.REQUEST_TIMED_OUT,
+  KAFKA_ERROR.NOT_ENOUGH_REPLICAS,
+  KAFKA_ERROR.KAFKA_STORAGE_ERROR,
+])
+const GAPS = new Set<number>([KAFKA_ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER, KAFKA_ERROR.UNKNOWN_PRODUCER_ID])
+const BEHIND_FAILURE = {
+  errorCode: KAFKA_ERROR.NOT_LEADER_OR_FOLLOWER,
+  errorMessage: 'An earlier batch for this partition has failed. Send both again.',
+}
+
+/**
+ * The outcomes of a connection's batches. One that follows a failed batch may reach a new leader, which finds a gap in the
+ * sequence. It must not report that: librdkafka would raise its epoch, and store each batch with an unknown outcome twice.
+ */
+export class BatchOutcomes {
+  readonly #requests = new OneAtATime()
+  /** For each partition whose last batch has failed, how many more may be in flight. */
+  readonly #followers = new Map<GroupId, number>()
+
+  /** Call it in the order of the requests. */
+  collect(started: readonly StartedBatch[]): Promise<PartitionOutcome[]> {
+    return this.#requests.run(async () => {
+      const outcomes: PartitionOutcome[] = []
+      for (const { group, outcome } of started)
+        outcomes.push(group === undefined ? await outcome : this.#reported(group, await outcome))
+      return outcomes
+    })
+  }
+
+  #reported(group: GroupId, outcome: PartitionOutcome): PartitionOutcome {
+    const errorCode = 'errorCode' in outcome ? outcome.errorCode : 0
+    const followerCount = this.#followers.get(group) ?? 0
+    if (GAPS.has(errorCode) && followerCount > 0) {
+      this.#followers.set(group, followerCount - 1)
+      return BEHIND_FAILURE
+    }
+    if (RETRIED.has(errorCode)) this.#followers.set(group, FOLLOWERS_MAX)
+    else this.#followers.delete(group)
+    return outcome
+  }
+}
