@@ -34,9 +34,10 @@ export class KafkaNodes {
     const alive = members.filter(({ state }) => state === 'alive')
     this.#alive = new Set(alive.map(({ id }) => id))
     const nowMs = performance.now()
-    const others = members.flatMap(({ id, kafka }) => {
-      const isRecent =
-        this.#alive.has(id) || nowMs - (options.aliveAtMs.get(id) ?? -Infinity) < LISTED_AFTER_DEATH_MS
+    const others = members.flatMap(({ id, kafka, membership }) => {
+      // A broker that has just started cannot know since when another is down, so it counts from its own start.
+      const aliveAtMs = membership === 'removed' ? -Infinity : (options.aliveAtMs.get(id) ?? 0)
+      const isRecent = this.#alive.has(id) || nowMs - aliveAtMs < LISTED_AFTER_DEATH_MS
       return kafka === undefined || id === cluster.broker || options.isOnlyAddress || !isRecent
         ? []
         : [{ nodeId: id, ...kafka, rack: rackOf(id) }]
