@@ -214,11 +214,7 @@ class Broker implements RunningBroker {
       publicUrl: () => this.publicUrl,
       kafkaAddress: () => this.#gateways.kafkaAddress,
       onRemoved: () => this.#removed(),
-      onFatal: (error) => {
-        if (needsOperator(error)) logger.error({}, error.message)
-        else logger.error({ error }, 'The broker stops: it cannot go on safely.')
-        this.#markDone(error)
-      },
+      onFatal: (error) => this.#failed(error),
     })
     const { node, monitors } = this.#composition
     storeEvents.on('failure', (error) => this.#composition.fail(error))
@@ -362,6 +358,12 @@ class Broker implements RunningBroker {
     this.isRemoved = true
     this.#logger.info({}, 'The cluster removed this broker: it stops.')
     void this.stop()
+  }
+
+  #failed(error: unknown): void {
+    if (needsOperator(error)) this.#logger.error({}, error.message)
+    else this.#logger.error({ error }, 'The broker stops: it cannot go on safely.')
+    this.#markDone(error)
   }
 
   #secretsChanged(change: SecretChange): void {
