@@ -58,7 +58,11 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     assertProblem(unknown, 'unauthenticated', /revoked, or belongs to another cluster/)
     assert.equal(unknown.headers.get('www-authenticate'), 'Bearer realm="synod", error="invalid_token"')
     const basic = { authorization: `Basic ${btoa(`ops:${admin}`)}` }
-    assertProblem(await as(undefined, 'GET /v1/whoami', { headers: basic }), 'unauthenticated', /no key/)
+    assertProblem(
+      await as(undefined, 'GET /v1/whoami', { headers: basic }),
+      'unauthenticated',
+      /not a key, a token or a JWT/,
+    )
     const expired = await createKey(['admin'], { expiresAt: '2020-01-01T00:00:00Z' })
     assertProblem(await as(expired.key, 'GET /v1/whoami'), 'unauthenticated', /expired at 2020/)
     assertProblem(
