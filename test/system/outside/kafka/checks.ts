@@ -5,6 +5,7 @@ import { checkWithKafkaCommands } from './commands.ts'
 import { checkWithConnect } from './connect.ts'
 import { checkWithFranzGo } from './franz-go.ts'
 import { checkWithKarapace } from './karapace.ts'
+import { checkWithKcat } from './kcat.ts'
 import { checkWithLibrdkafka } from './librdkafka.ts'
 import { checkWithMirrorMaker } from './mirror.ts'
 import { checkWithStreams } from './streams.ts'
@@ -15,6 +16,7 @@ export const KAFKA_CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>>
   ...Object.fromEntries(
     Object.entries(CLIENTS).map(([name, client]) => [`kafka-client-${name}`, () => checkClient(client)]),
   ),
+  'kafka-kcat': checkWithKcat,
   'kafka-tools-commands': checkWithKafkaCommands,
   'kafka-tools-classic': () => checkWithVerifiableConsumers('classic'),
   'kafka-tools-consumer': () => checkWithVerifiableConsumers('consumer'),

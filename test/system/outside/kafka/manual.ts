@@ -5,9 +5,9 @@ import { OUTSIDE } from '../prepare.ts'
 
 const textOf = (page: string): string => readFileSync(join(OUTSIDE, '../../../docs', page), 'utf8')
 
-/** The first code block in this language. */
-export function codeOfPage(page: string, language: string): string {
-  return textOf(page).split(`\`\`\`${language}\n`)[1]!.split('```')[0]!
+/** A code block in this language. The first has the index 0. */
+export function codeOfPage(page: string, language: string, index = 0): string {
+  return textOf(page).split(`\`\`\`${language}\n`)[index + 1]!.split('```')[0]!
 }
 
 /** The tests that may fail, from rows of the form "| suite | `test`, `test` | reason |". */
