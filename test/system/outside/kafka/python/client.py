@@ -47,8 +47,12 @@ def python_produce():
 def python_consume():
     from kafka import KafkaConsumer
 
-    for message in KafkaConsumer(topic, bootstrap_servers=brokers.split(","), group_id=topic, auto_offset_reset="earliest"):
-        show(message.key, message.value)
+    consumer = KafkaConsumer(topic, bootstrap_servers=brokers.split(","), group_id=topic, auto_offset_reset="earliest")
+    # Not the iterator: when both the old and the new leader answer a fetch, that returns the records of both.
+    while True:
+        for messages in consumer.poll(1000).values():
+            for message in messages:
+                show(message.key, message.value)
 
 
 globals()[f"{library}_{role}"]()
