@@ -168,10 +168,13 @@ test('a broker gets a second process and loses it again, and keeps its records',
   await createTopic(double.url, 'new', { partitions: 2, replicationFactor: 1 })
   for (const partition of [0, 1])
     await call(double.url, `/v1/topics/new/records?partition=${partition}`, json('POST', partition))
-  const { out } = await runSynod(['doctor', ...settings, '--processes', '2', '--url', double.url])
-  assert.match(out, /The 2 brokers run on 1 machine/)
-  assert.match(out, /internal.port \S+ is in use, and broker 1001 runs here/)
-  assert.doesNotMatch(out, /^problem/m)
+  // A broker's report of itself arrives with its heartbeats, so the one from before the election may still be the latest.
+  await soon(async () => {
+    const { out } = await runSynod(['doctor', ...settings, '--processes', '2', '--url', double.url])
+    assert.match(out, /The 2 brokers run on 1 machine/)
+    assert.match(out, /internal.port \S+ is in use, and broker 1001 runs here/)
+    assert.doesNotMatch(out, /^problem/m)
+  })
   await double.stop()
 
   const fewer = await runSynod(['serve', ...settings])
