@@ -13,7 +13,7 @@ import { checkDistinct } from './groups/deliveries.ts'
 import { consumeNeed, findGroupRef, type GroupAddress } from './groups/lookup.ts'
 import { ownerOf } from './produce/key-producers.ts'
 import { checkRecord, planAppend, type AppendPlan, type PlacedDraft } from './produce/plan.ts'
-import { appendParts, type RecordReceipt } from './produce/write.ts'
+import { AdmittedWrite, appendParts, type RecordReceipt } from './produce/write.ts'
 import { findOrCreateTopic } from './topics.ts'
 
 const { singleParticipants: PARTICIPANTS_MAX } = TRANSACTION_LIMITS
@@ -69,17 +69,17 @@ interface StoredReceipts {
 export async function transact(
   caller: Caller,
   byteCount: number,
-  parse: () => TransactionRequest,
+  parse: (admitted: AdmittedWrite) => TransactionRequest,
 ): Promise<Committed> {
   caller.authorize({ rule: 'writer' })
-  const leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+  const admitted = new AdmittedWrite(caller, byteCount)
   try {
-    const request = parse()
+    const request = parse(admitted)
     const { records } = request
     const { stored, isReplay } = await run(caller, request)
     return { records, receipts: receiptsOf(records, stored, isReplay), isReplay }
   } finally {
-    leave()
+    admitted.end()
   }
 }
 

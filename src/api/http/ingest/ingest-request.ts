@@ -4,9 +4,10 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { IngestLine } from '../../service/produce/ingest-lane.ts'
 import { findIngestTopic, Ingest } from '../../service/produce/ingest.ts'
-import { partitionOfKey, type AppendOptions } from '../../service/produce/plan.ts'
+import { partitionOfKey, type AppendOptions, type PlacedDraft } from '../../service/produce/plan.ts'
 import { toProblem, type Problem } from '../problem.ts'
 import { parseRecord } from '../records/batch-body.ts'
+import { contextBytes, contextOf, withContext, type ContextHeaders } from '../records/inherited-headers.ts'
 import { receiptJson } from '../records/receipts.ts'
 import { namedContentType } from '../records/record-draft.ts'
 import type { Exchange } from '../server/context.ts'
@@ -56,6 +57,8 @@ class IngestRequest {
   readonly #inflow: Inflow
   readonly #response: IngestResponse
   readonly #lines: LineSplitter
+  /** Only `traceparent`, whose size is fixed. The window counts the bytes of lines, so it would not bound larger copies. */
+  readonly #trace: ContextHeaders | undefined
 
   constructor(exchange: Exchange, topic: Topic, appendOptions: AppendOptions, wantsReceipts: boolean) {
     const { outgoing, options, service, account } = exchange
@@ -72,6 +75,7 @@ class IngestRequest {
       wantsReceipts,
     })
     this.#lines = new LineSplitter(options.requestBytesMax)
+    this.#trace = contextOf({ headers: { traceparent: exchange.incoming.headers['traceparent'] } })
   }
 
   async run(): Promise<void> {
@@ -130,7 +134,7 @@ class IngestRequest {
     if (skipBlank(line.source, 0) === line.source.length) return this.#inflow.give(line.byteCount)
     this.#response.holdHead()
     try {
-      this.#ingest.add(parseRecord(line.source), line)
+      this.#ingest.add(this.#traced(parseRecord(line.source)), line)
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       throw new SynodError(error.code, `Line ${line.number}: ${error.message}`, {
@@ -138,6 +142,12 @@ class IngestRequest {
         facts: { ...error.facts, line: line.number },
       })
     }
+  }
+
+  #traced(placed: PlacedDraft): PlacedDraft {
+    if (this.#trace === undefined) return placed
+    this.#exchange.meter.pay('produceBytesPerSecond', contextBytes(this.#trace))
+    return { ...placed, draft: withContext(placed.draft, this.#trace) }
   }
 
   #sendReceipts(): void {

@@ -103,7 +103,7 @@ function parseHeaderList(list: string): RecordHeader[] {
 }
 
 /** Node decodes header bytes as Latin-1, but most clients send UTF-8. */
-function fromWire(text: string): string {
+export function fromWire(text: string): string {
   if (ASCII.test(text)) return text
   const bytes = Buffer.from(text, 'latin1')
   return isUtf8(bytes) ? bytes.toString('utf8') : text

@@ -1,5 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 
+import { isContextHeader } from '../../../services/log/port/context-headers.ts'
 import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
 import {
   HEADER_NAME,
@@ -50,6 +51,11 @@ function isShown(pairs: StoredRecord['headers']): boolean {
   return pairs.length <= SHOWN_MAX.headers && byteCount <= SHOWN_MAX.bytes
 }
 
+/** Tracing and CloudEvents libraries look for their headers under the standard names. */
+function httpNameOf(name: string): string {
+  return isContextHeader(name) ? name.toLowerCase() : `Record-Header-${name}`
+}
+
 function addRecordHeaders(headers: OutgoingHttpHeaders, pairs: StoredRecord['headers']): void {
   // HTTP strips spaces around a value, so such a value is sent as base64.
   // HTTP ignores the case of names, so names that differ only in case share the first spelling.
@@ -63,7 +69,7 @@ function addRecordHeaders(headers: OutgoingHttpHeaders, pairs: StoredRecord['hea
     else if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))
       binary.push(`${name}=${base64Of(value)}`)
     else if (values !== undefined) values.push(toWire(value))
-    else named.set(name.toLowerCase(), (headers[`Record-Header-${name}`] = [toWire(value)]))
+    else named.set(name.toLowerCase(), (headers[httpNameOf(name)] = [toWire(value)]))
   }
   if (binary.length > 0) headers['Record-Headers-Base64'] = binary.join(', ')
 }

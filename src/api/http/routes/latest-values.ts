@@ -28,6 +28,7 @@ import {
   valueHeaderShape,
 } from '../api/responses.ts'
 import { receiptSchema, recordSchema } from '../api/schemas.ts'
+import { contextOf, withContext } from '../records/inherited-headers.ts'
 import { resultsJson } from '../records/receipts.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
 import { recordJson } from '../records/record-json.ts'
@@ -259,7 +260,7 @@ async function writeKey(
 ): Promise<TextResponse> {
   const write = new ProduceRequest(request, params.topic, request.body.length)
   try {
-    const draft = { ...parse(), key: keyOf(params, query) }
+    const draft = withContext({ ...parse(), key: keyOf(params, query) }, contextOf(request.incoming))
     const options = appendOptionsOf(request, headers, query.acks)
     const topic = await findIndexedTopic(request, params.topic)
     const expected = expectedOf(request, topic, headers)

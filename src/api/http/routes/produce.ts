@@ -17,6 +17,7 @@ import {
 import { acksSchema, batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
 import { serveIngest } from '../ingest/ingest-request.ts'
 import { parseBatch } from '../records/batch-body.ts'
+import { allWithContext, contextOf, withContext } from '../records/inherited-headers.ts'
 import { resultsJson } from '../records/receipts.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
 import { parseTimestamp } from '../records/timestamp.ts'
@@ -107,8 +108,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Accepts any bytes and stores the content type with the record. A body with a JSON content type must be ' +
         'valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named ' +
-        '`Record-Header-<name>` become record headers. The broker responds once a majority has the record on ' +
-        'disk.',
+        '`Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker ' +
+        'responds once a majority has the record on disk.',
       request: {
         params: topicParams,
         query: z.object({
@@ -137,7 +138,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
     async handle(request, { params, query, headers }) {
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
-        const draft = draftFromRequest(request, query, headers['record-timestamp'])
+        const sent = draftFromRequest(request, query, headers['record-timestamp'])
+        const draft = withContext(sent, contextOf(request.incoming))
         const options = plainOptionsOf(request, headers, query.acks)
         const found = write.findTopic()
         const topic = found instanceof Promise ? await found : found
@@ -180,7 +182,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
         const options = plainOptionsOf(request, headers, query.acks)
-        const records = parseBatch(request.body)
+        const records = allWithContext(parseBatch(request.body), contextOf(request.incoming), write.admitted)
         const found = write.findTopic()
         const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
         const elsewhere = redirectionOf(request, query, plan)

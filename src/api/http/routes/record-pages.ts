@@ -229,7 +229,7 @@ export const RECORD_PAGE_ENDPOINTS: readonly Endpoint[] = [
       access: 'read-keys',
       summary: 'Read the value of one record as it was produced',
       description:
-        'The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.',
+        'The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names.',
       request: { params: recordParams, headers: ifNoneMatch, query: z.object({ consistency, redirect }) },
       responses: {
         200: {

@@ -16,6 +16,7 @@ import { INVALID_BODY, json, jsonResponse, PARTITION_MISSING, UNREACHABLE } from
 import { batchReceiptSchema, bounded, recordInputSchema, topicNameSchema } from '../api/schemas.ts'
 import { validateFields } from '../api/validation.ts'
 import { fieldError, parseTransaction } from '../records/batch-body.ts'
+import { allWithContext, contextOf } from '../records/inherited-headers.ts'
 import { receiptJson } from '../records/receipts.ts'
 import { commonHeaders } from '../server/response.ts'
 import { replayedHeaders } from './produce.ts'
@@ -112,11 +113,12 @@ export const TRANSACTION_ENDPOINT: Endpoint = produceEndpoint({
   },
   body: 'batch',
   async handle(request, { headers: { 'idempotency-key': key } }) {
-    const { records, receipts, isReplay } = await transact(request, request.body.length, () => {
+    const { records, receipts, isReplay } = await transact(request, request.body.length, (admitted) => {
       const parsed = parseTransaction(request.body)
       const { settle = [] } = validateFields(settleSchema, { settle: parsed.settle })
       const idempotency = key === undefined ? undefined : { key, fingerprint: requestFingerprint(request) }
-      return { records: parsed.records, settle: settle.map(groupAckOf), idempotency }
+      const traced = allWithContext(parsed.records, contextOf(request.incoming), admitted)
+      return { records: traced, settle: settle.map(groupAckOf), idempotency }
     })
     const headers = commonHeaders(request)
     if (isReplay) headers['Idempotency-Replayed'] = 'true'

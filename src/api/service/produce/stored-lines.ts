@@ -1,9 +1,11 @@
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { isContextHeader, withoutInherited } from '../../../services/log/port/context-headers.ts'
 import { readableEnd, type Freshness, type Log, type ReadResult } from '../../../services/log/port/log.ts'
 import type {
   CommittedBatch,
   RecordDraft,
+  RecordHeader,
   StoredRecord,
   TextOrBytes,
 } from '../../../services/log/port/record.ts'
@@ -155,18 +157,21 @@ export class StoredLines {
 
 /** Whether the draft would be stored as this record. A draft without a timestamp matches any time. */
 export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean {
+  const own = withoutInherited(draft).headers
+  // Further headers must be of the kind that the first attempt may have inherited.
+  const storedOwn = stored.headers.filter(([name], index) => index < own.length || !isContextHeader(name))
   return (
     draft.form === stored.form &&
     hexOf(draft.key) === hexOf(stored.key) &&
     draft.contentType === stored.contentType &&
     (draft.timestampMs === undefined || draft.timestampMs === stored.timestampMs) &&
     Buffer.compare(draft.value, stored.value) === 0 &&
-    comparableHeaders(draft) === comparableHeaders(stored)
+    comparableHeaders(own) === comparableHeaders(storedOwn)
   )
 }
 
 /** Ignores the case of names, as the log does when it detects duplicates. */
-function comparableHeaders({ headers }: RecordDraft): string {
+function comparableHeaders(headers: readonly RecordHeader[]): string {
   return headers.map(([name, value]) => `${name.toLowerCase()}=${hexOf(value)}`).join()
 }
 

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer'
 
 import { hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { withoutInherited } from '../../../services/log/port/context-headers.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Caller, Need } from '../caller.ts'
@@ -32,6 +33,34 @@ export function checkWriteRoom({ service, meter }: Caller, byteCount: number): v
   service.admission.check(meter.writer, byteCount)
 }
 
+/** A request's place in the write queue. Always call `end`. */
+export class AdmittedWrite {
+  readonly #caller: Caller
+  #byteCount: number
+  #leave: (() => void) | undefined
+
+  /** Errors: 'overloaded'. */
+  constructor(caller: Caller, byteCount: number) {
+    this.#caller = caller
+    this.#byteCount = byteCount
+    this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+  }
+
+  /** Charges the caller for bytes that were not in the body as it was sent. Errors: 'overloaded'. */
+  grow(byteCount: number): void {
+    const { service, meter } = this.#caller
+    // It enters again as a whole, because a request above the limit is admitted only if it is alone.
+    this.end()
+    this.#leave = service.admission.enter(meter.writer, (this.#byteCount += byteCount))
+    meter.pay('produceBytesPerSecond', byteCount)
+  }
+
+  end(): void {
+    this.#leave?.()
+    this.#leave = undefined
+  }
+}
+
 /**
  * One request to store records. Create it before the records are parsed, because under overload rejecting must be much cheaper
  * than storing. Then find its topic, `planAppend`, and `append`. Always call `end`.
@@ -39,14 +68,14 @@ export function checkWriteRoom({ service, meter }: Caller, byteCount: number): v
 export class ProduceRequest {
   readonly #caller: Caller
   readonly #need: Need & { readonly topic: string }
-  readonly #leave: () => void
+  readonly admitted: AdmittedWrite
 
   /** `byteCount` is the size of the request. Errors: 'overloaded', and those of `Caller.authorize`. */
   constructor(caller: Caller, topicName: string, byteCount: number) {
     this.#caller = caller
     this.#need = { rule: 'produce-keys', topic: topicName }
     caller.authorize(this.#need)
-    this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+    this.admitted = new AdmittedWrite(caller, byteCount)
   }
 
   /** Like `findOrCreateTopic`. */
@@ -61,7 +90,7 @@ export class ProduceRequest {
   }
 
   end(): void {
-    this.#leave()
+    this.admitted.end()
   }
 }
 
@@ -133,16 +162,18 @@ export function receiptOf(
 
 /**
  * Brokers at feature level 1 know no gaps, cannot return binary keys and headers intact, and would compute a different
- * `contentChecksum` for header names with capitals. Errors: 'upgrade-unfinished'.
+ * `contentChecksum` for header names with capitals. Below level 3 they cannot read inherited headers. These are left out, because
+ * tracing must not make a request fail. Errors: 'upgrade-unfinished'.
  */
 function draftsAtLevel(
   level: number,
   options: AppendOptions,
   drafts: readonly RecordDraft[],
 ): readonly RecordDraft[] {
-  if (level >= 2) return drafts
+  if (level >= 3) return drafts
+  if (level === 2) return drafts.map(withoutInherited)
   if (allowsGaps(options)) requireLevel(level, 2, 'Producer-Gaps')
-  return drafts.map((draft) => {
+  return drafts.map(withoutInherited).map((draft) => {
     const { key, headers } = draft
     if ((typeof key === 'object' && !isUtf8(key)) || !headers.every(([, value]) => isHeaderText(value)))
       requireLevel(level, 2, 'A binary key or header')

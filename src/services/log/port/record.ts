@@ -20,6 +20,11 @@ export interface RecordDraft {
   /** The producer's time in epoch milliseconds. It affects neither ordering nor retention. */
   readonly timestampMs: number | undefined
   readonly headers: readonly RecordHeader[]
+  /**
+   * So many of the last headers come from the request's trace or CloudEvent. A retry may have others, so the log ignores them
+   * when it compares the two. It needs feature level 3.
+   */
+  readonly inheritedCount?: number | undefined
 }
 
 /** A record as a reader receives it. `timestampMs` is the producer's time, or else the append time. */

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { asBuffer } from '../../../base/codec/bytes.ts'
+import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
 import { decideKey, type KeyState } from './idempotency-keys.ts'
@@ -12,7 +12,12 @@ import {
   type ProducerState,
 } from './producers.ts'
 import { eachRecord, hasUnknownFlag, peekBatch, type BatchHeader } from './record-batch.ts'
-import { checkRecordEncoding, hasHeaders, MalformedBatchError } from './record-codec.ts'
+import {
+  checkRecordEncoding,
+  hasHeaders,
+  recordWithoutInherited,
+  MalformedBatchError,
+} from './record-codec.ts'
 
 /** The parts of a batch that the state machine needs. */
 export interface OfferedBatch extends BatchHeader {
@@ -54,7 +59,8 @@ export function readOffered(body: Uint8Array): OfferedBatch {
 
 /**
  * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
- * ignores the case of header names: proxies change it, and so do brokers below feature level 2.
+ * ignores the case of header names: proxies change it, and so do brokers below feature level 2. It also ignores inherited
+ * headers, because tracing gives each attempt its own.
  */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
   const bytes = asBuffer(body)
@@ -65,10 +71,31 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
       if (byte >= 0x41 && byte <= 0x5a) (folded ??= Buffer.from(bytes))[at] = byte | 0x20
     }
   }
-  eachRecord(bytes, header, (start, end) => {
-    if (hasHeaders(bytes, start)) checkRecordEncoding(bytes, start, end, foldName)
+  let stripped: (Buffer | undefined)[] | undefined
+  eachRecord(bytes, header, (start, end, index) => {
+    if (!hasHeaders(bytes, start)) return
+    checkRecordEncoding(bytes, start, end, foldName)
+    const record = recordWithoutInherited(folded ?? bytes, start, end)
+    if (record !== undefined) (stripped ??= [])[index] = record
   })
-  return crc32((folded ?? bytes).subarray(header.contentStart))
+  const content = folded ?? bytes
+  return crc32(stripped ? contentWith(stripped, content, header) : content.subarray(header.contentStart))
+}
+
+/** The record lengths and records of a batch, with some of the records replaced. */
+function contentWith(
+  replacements: readonly (Buffer | undefined)[],
+  bytes: Buffer,
+  header: BatchHeader,
+): Buffer {
+  const lengths = Buffer.allocUnsafe(4 * header.recordCount)
+  const parts: Buffer[] = [lengths]
+  eachRecord(bytes, header, (start, end, index) => {
+    const record = replacements[index] ?? bytes.subarray(start, end)
+    writeU32(lengths, record.length, 4 * index)
+    parts.push(record)
+  })
+  return Buffer.concat(parts)
 }
 
 /** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */

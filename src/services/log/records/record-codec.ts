@@ -33,8 +33,9 @@ const NARROW_MAX = {
  * | 8         | the producer's timestamp, signed epoch milliseconds                                    |
  * | 4 + n     | key                                                                                    |
  * | 2 + n     | content type                                                                           |
- * | 2, then each 2 + n, 2 + n | header count, then name and value                                      |
- * | 2, then each 4 + n, 4 + n | or the same in a wide record, where the length -1 is a null value      |
+ * | 1, 1      | number of inherited headers (feature level 3), number of all headers                   |
+ * | each 2 + n, 2 + n         | name and value; the inherited ones are last                            |
+ * | 2, then each 4 + n, 4 + n | or in a wide record: count, names and values; length -1 is a null value |
  * | the rest  | value, empty for a tombstone                                                           |
  */
 const FORMS: readonly RecordForm[] = ['json', 'text', 'bytes', 'tombstone']
@@ -153,6 +154,7 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   if (record.headers.length > 0) {
     flags |= HAS_HEADERS
     at = writeU16(into, record.headers.length, at)
+    if ((flags & WIDE) === 0) into[at - 2] = record.inheritedCount ?? 0
     for (const [name, value] of record.headers)
       at =
         flags & WIDE
@@ -181,6 +183,8 @@ class RecordReader {
   readonly #end: number
   #at: number
   #isWide = false
+  /** Set by `headerCount`. */
+  inheritedCount = 0
 
   constructor(bytes: Buffer, start: number, end: number) {
     this.#bytes = bytes
@@ -223,7 +227,12 @@ class RecordReader {
   }
 
   headerCount(): number {
-    return this.length16(this.#isWide ? HEADERS_PER_RECORD_MAX : NARROW_MAX.headers)
+    if (this.#isWide) return this.length16(HEADERS_PER_RECORD_MAX)
+    const at = this.take(2)
+    const count = this.#bytes[at + 1]!
+    this.inheritedCount = this.#bytes[at]!
+    requireForm(count <= NARROW_MAX.headers && this.inheritedCount <= count, 'A record has too many headers.')
+    return count
   }
 
   /** The length of a header's name or value, or `NULL_LENGTH`. */
@@ -291,6 +300,28 @@ export function addSpan({ bytes, timestamps, fields }: RecordSpans, start: numbe
   if ((flags & FORM_MASK) === TOMBSTONE) return
   fields[span + SPAN.value] = reader.at
   fields[span + SPAN.valueLength] = end - reader.at
+}
+
+/** A copy of a checked record with headers, as it would be encoded without the inherited ones. Undefined if it has none. */
+export function recordWithoutInherited(bytes: Buffer, start: number, end: number): Buffer | undefined {
+  const reader = new RecordReader(bytes, start, end)
+  const flags = reader.flags()
+  if (flags & HAS_TIMESTAMP) reader.take(8)
+  if (flags & HAS_KEY) reader.take(reader.keyLength())
+  if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
+  const countsAt = reader.at
+  const ownCount = reader.headerCount() - reader.inheritedCount
+  if (reader.inheritedCount === 0) return undefined
+  const skipHeaders = (count: number): number => {
+    for (let field = 0; field < 2 * count; field++) reader.take(reader.length16(NARROW_MAX.valueBytes))
+    return reader.at
+  }
+  const ownEnd = skipHeaders(ownCount)
+  const value = bytes.subarray(skipHeaders(reader.inheritedCount), end)
+  const copy = Buffer.concat([bytes.subarray(start, ownCount === 0 ? countsAt : ownEnd), value])
+  if (ownCount === 0) copy[0] = flags & ~HAS_HEADERS
+  else writeU16(copy, ownCount, countsAt - start)
+  return copy
 }
 
 export function hasHeaders(bytes: Buffer, start: number): boolean {

@@ -1,0 +1,84 @@
+import { SynodError } from '../../../base/errors.ts'
+import { isContextHeader } from '../../../services/log/port/context-headers.ts'
+import type { RecordDraft } from '../../../services/log/port/record.ts'
+import type { PlacedDraft } from '../../service/produce/plan.ts'
+import { checkHeaders } from '../../service/produce/record-limits.ts'
+import type { AdmittedWrite } from '../../service/produce/write.ts'
+import type { RequestHead } from '../server/request.ts'
+import { fromWire } from './record-draft.ts'
+
+/** The trace and the CloudEvents attributes of a request, which its records inherit as headers. Names are in lower case. */
+export type ContextHeaders = readonly (readonly [name: string, value: string])[]
+
+/** Only a version after 00 may have further fields. */
+const TRACEPARENT =
+  /^(?!ff|00.{54})[\da-f]{2}(-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2})(?:-[^,]*)?$/
+const TRACESTATE_MEMBER = /^[a-z\d][a-z\d_*/@-]{0,255}=[ -<>-~]{1,256}$/
+const TRACESTATE_MEMBERS_MAX = 32
+
+/** Undefined for most requests, which pay only for a few lookups: a CloudEvent is recognized by its required attributes. */
+export function contextOf({ headers }: Pick<RequestHead, 'headers'>): ContextHeaders | undefined {
+  const isEvent =
+    (headers['ce-specversion'] ?? headers['ce-id'] ?? headers['ce-type'] ?? headers['ce-source']) !==
+    undefined
+  if (!isEvent && headers['traceparent'] === undefined) return undefined
+  const context = traceOf(headers)
+  if (isEvent)
+    for (const [name, value] of Object.entries(headers))
+      if (name.startsWith('ce-') && isContextHeader(name)) context.push([name, fromWire(String(value))])
+  return context.length === 0 ? undefined : context
+}
+
+/** W3C Trace Context ignores an invalid `traceparent` together with its `tracestate`, and an invalid `tracestate` alone. */
+function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, string][] {
+  const fields = TRACEPARENT.exec(String(traceparent))?.[1]
+  if (fields === undefined) return []
+  const trace: [string, string][] = [['traceparent', `00${fields}`]]
+  if (typeof tracestate !== 'string') return trace
+  const members = tracestate
+    .split(',')
+    .map((member) => member.trim())
+    .filter((member) => member !== '')
+  const isValid =
+    members.length <= TRACESTATE_MEMBERS_MAX && members.every((each) => TRACESTATE_MEMBER.test(each))
+  if (isValid && members.length > 0) trace.push(['tracestate', members.join()])
+  return trace
+}
+
+/** Adds the headers that the record lacks. Errors: 'invalid-parameter' if they exceed the limits of a record's headers. */
+export function withContext(draft: RecordDraft, context: ContextHeaders | undefined): RecordDraft {
+  if (context === undefined) return draft
+  const own = new Set(draft.headers.map(([name]) => name.toLowerCase()))
+  // The request's state belongs to the request's trace.
+  if (own.has('traceparent')) own.add('tracestate')
+  const inherited = context.filter(([name]) => !own.has(name))
+  if (inherited.length === 0) return draft
+  const headers = [...draft.headers, ...inherited]
+  checkHeaders(headers, invalid)
+  return { ...draft, headers, inheritedCount: inherited.length }
+}
+
+/**
+ * Like `withContext`, for the records of a batch. A small request can make a thousand copies, so they are charged first.
+ * Errors: also 'overloaded'.
+ */
+export function allWithContext<Placed extends PlacedDraft>(
+  records: Placed[],
+  context: ContextHeaders | undefined,
+  admitted: AdmittedWrite,
+): Placed[] {
+  if (context === undefined) return records
+  checkHeaders(context, invalid)
+  admitted.grow(records.length * contextBytes(context))
+  return records.map((record) => ({ ...record, draft: withContext(record.draft, context) }))
+}
+
+export function contextBytes(context: ContextHeaders): number {
+  return context.reduce((sum, [name, value]) => sum + name.length + Buffer.byteLength(value), 0)
+}
+
+function invalid(detail: string, hint: string): SynodError {
+  return new SynodError('invalid-parameter', detail, {
+    hint: `${hint} This includes the request’s traceparent, tracestate and ce-* headers.`,
+  })
+}
