@@ -71,7 +71,7 @@ export interface paths {
         put?: never;
         /**
          * Append one record: the body is the value
-         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["produceRecord"];
         delete?: never;
@@ -169,7 +169,7 @@ export interface paths {
         };
         /**
          * Read the value of one record as it was produced
-         * @description The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+         * @description The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
          */
         get: operations["readRecord"];
         put?: never;
