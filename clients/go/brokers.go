@@ -151,6 +151,7 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 	attempt.URL = addressedTo(target, request.URL)
 	attempt.Host = ""
 	authorize(attempt.Header, credential)
+	addTrace(attempt)
 	if request.GetBody != nil {
 		body, err := request.GetBody()
 		if err != nil {

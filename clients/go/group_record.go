@@ -56,9 +56,9 @@ func recordsOf(job *group.Job) (records []*GroupRecord) {
 }
 
 // Context ends with the cause ErrLeaseLost when the work on this record should stop. From then on, only an explicit Done
-// acknowledges it. It has the values of the context of the loop or worker.
+// acknowledges it. It has the values of the context of the loop or worker, and is in the record's trace.
 func (r *GroupRecord) Context() context.Context {
-	return r.lease.Context
+	return InTraceOf(r.lease.Context, &r.Record)
 }
 
 // Done acknowledges the record. It fails if a produce From this record is still running, and with ErrLeaseLost after the time

@@ -41,7 +41,7 @@ type WorkBatchOptions struct {
 }
 
 // Handler processes one record. The record is done if it returns nil, and has failed if it returns an error, panics or calls
-// runtime.Goexit. The context ends when that of the record does, and when the handler returns.
+// runtime.Goexit. The context ends when that of the record does, and when the handler returns. It is in the record's trace.
 type Handler func(ctx context.Context, record *GroupRecord) error
 
 // BatchHandler processes at least one record. Its result counts for all records on which it has not called Done, Fail or
@@ -54,7 +54,9 @@ type BatchHandler func(ctx context.Context, records []*GroupRecord) error
 func (c *Client) Work(ctx context.Context, topic string, options WorkOptions, handler Handler) error {
 	workers := pool{concurrency: options.Concurrency}
 	if handler != nil {
-		workers.handler = func(ctx context.Context, records []*GroupRecord) error { return handler(ctx, records[0]) }
+		workers.handler = func(ctx context.Context, records []*GroupRecord) error {
+			return handler(InTraceOf(ctx, &records[0].Record), records[0])
+		}
 	}
 	if options.OnError != nil {
 		workers.onError = func(records []*GroupRecord, err error) { options.OnError(records[0], err) }

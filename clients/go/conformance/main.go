@@ -39,6 +39,7 @@ func main() {
 	report("hard-json", func() { hardJSON(ctx, client) })
 	report("binary-keys", func() { binaryKeys(ctx, client) })
 	report("keys", func() { keys(ctx, client) })
+	report("traces", func() { traces(ctx, client) })
 	report("table", func() { table(ctx, must(synod.New(urls))) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})

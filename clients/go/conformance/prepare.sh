@@ -4,4 +4,4 @@ set -eu
 cd "$(dirname "$0")/.."
 sh ../toolchain.sh go
 mkdir -p .cache
-go build -mod=readonly -o .cache/conformance ./conformance
+go build -C conformance -mod=readonly -o ../.cache/conformance .

@@ -6594,7 +6594,7 @@ type ClientInterface interface {
 
 	// ReadRecord Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 	ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6644,7 +6644,7 @@ type ClientInterface interface {
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -8316,7 +8316,7 @@ func (c *Client) ReadPage(ctx context.Context, topic TopicPath, partition Partit
 
 // ReadRecord Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 func (c *Client) ReadRecord(ctx context.Context, topic TopicPath, partition PartitionPath, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8426,7 +8426,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTop
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
@@ -15246,7 +15246,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadRecordWithResponse Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15300,7 +15300,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -21072,7 +21072,7 @@ func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic To
 
 // ReadRecordWithResponse Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`, except `traceparent`, `tracestate` and `ce-*`, which keep their names. Needs `read:{topic}`, or `read:{topic}/{key}` for some keys.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21162,7 +21162,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic T
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //

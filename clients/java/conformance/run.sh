@@ -1,5 +1,8 @@
 #!/bin/sh
 client="$(cd "$(dirname "$0")/.." && pwd)"
+classes="$client/.cache/*"
+# Workers and callers show that OpenTelemetry is optional.
+[ "$1" = worker ] || [ "$1" = caller ] || classes="$classes:$client/.cache/tracing/*"
 if [ "$1" = program ]; then
   set -- --source 17 "$2"
 else
@@ -7,4 +10,4 @@ else
 fi
 # The JVM's own warnings would otherwise go to standard output, which the runner reads.
 exec java @"$client/.mvn/jvm.config" -Xlog:disable -Xlog:all=warning:stderr -XX:SharedArchiveFile="$client/.cache/classes.jsa" \
-  -cp "$client/.cache/*" "$@"
+  -cp "$classes" "$@"

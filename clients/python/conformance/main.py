@@ -12,6 +12,7 @@ from keys import keys, table
 from pipeline import batches, ingest, odd_text, page_wait
 from record_cases import RecordCases
 from talk import ask, report
+from traces import traces
 
 from synod_client import SynodClient
 
@@ -28,6 +29,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("hard-json", lambda: hard_json(client))
         await report("binary-keys", lambda: binary_keys(client))
         await report("keys", lambda: keys(client))
+        await report("traces", lambda: traces(client))
         await report("table", lambda: table(urls))
         await report("resume", lambda: resume(client))
         await ask("start-all")

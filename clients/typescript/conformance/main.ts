@@ -8,6 +8,7 @@ import { keys, table } from './keys.ts'
 import { pipelineCases } from './pipeline.ts'
 import { recordCases } from './records.ts'
 import { ask, hangUp, report } from './talk.ts'
+import { traces } from './traces.ts'
 
 const urls = (process.argv[2] ?? '').split(',')
 const shared = { urls }
@@ -15,6 +16,7 @@ for (const [name, run] of recordCases(shared)) await report(name, run)
 await report('hard-json', () => hardJson(urls))
 await report('binary-keys', () => binaryKeys(urls))
 await report('keys', () => keys(urls))
+await report('traces', () => traces(urls))
 await report('table', () => table(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })

@@ -7,7 +7,8 @@ worker) program=worker ;;
 # Node 20 has the standard WebSocket only with this option.
 caller) program=caller options=--experimental-websocket ;;
 program)
-  sed -e "s|'synod-client'|'$root/dist/clients/typescript/src/client.js'|" -e "s|'ws'|'$root/node_modules/ws/wrapper.mjs'|" "$2" >main.mjs
+  sed -e "s|'synod-client'|'$root/dist/clients/typescript/src/client.js'|" -e "s|'ws'|'$root/node_modules/ws/wrapper.mjs'|" \
+    -e "s|'\(@opentelemetry/.*\)'|'$root/node_modules/\1/build/src/index.js'|" "$2" >main.mjs
   exec node main.mjs
   ;;
 esac

@@ -2,6 +2,7 @@ import type { Access } from './access.ts'
 import type { CallOptions } from './options.ts'
 import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
 import { isNotConnected, reasonOf, type Reachability } from './reachability.ts'
+import { withActiveTrace } from './trace.ts'
 
 const BACKOFF_FIRST_MS = 100
 const BACKOFF_MS_MAX = 5_000
@@ -72,7 +73,8 @@ export class Brokers {
   }
 
   /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoResponse, or the signal's reason. */
-  async request(request: BrokerRequest): Promise<Response> {
+  async request(given: BrokerRequest): Promise<Response> {
+    const request = given.method === 'GET' ? given : { ...given, headers: withActiveTrace(given.headers) }
     // Any other path could change the host, which would then get the credentials.
     if (!request.path.startsWith('/')) throw new TypeError("A path must begin with '/', like /v1/topics.")
     const giveUpAtMs = Date.now() + request.timeoutMs

@@ -64,6 +64,7 @@ export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
 export type { RecordKey, Selection } from './selection.ts'
 export type { Table, TableOptions } from './table.ts'
+export { inTraceOf } from './trace.ts'
 export type { TransactionRecord } from './transact.ts'
 export type * from './values.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
@@ -135,6 +136,7 @@ export interface SynodClient {
   /**
    * Like `consume`, but calls `handler` for up to `concurrency` records at once. A record is done when its handler returns, and
    * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished, or `stopTimeoutMs` has passed.
+   * With an OpenTelemetry SDK, the handler runs in the record's trace.
    */
   work(topic: string, options: WorkOptions, handler: Handler): Promise<void>
   /** Like `consume`, but yields batches. The records without an outcome of their own are done when the loop asks for the next batch. */

@@ -6,6 +6,7 @@ import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
 import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
+import { inheritedTrace } from '../client/trace.ts'
 import { retrySecondsOption, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
@@ -126,7 +127,7 @@ async function send(
 ): Promise<readonly Schemas['Receipt'][]> {
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   try {
-    return await postBatch(cluster, topic, records, { 'idempotency-key': randomUUID() })
+    return await postBatch(cluster, topic, records, { 'idempotency-key': randomUUID(), ...inheritedTrace() })
   } catch (error) {
     if (!isOutcomeUnknown(error)) throw error
     // Running the command again uses a new idempotency key, so it could store the records twice.

@@ -21,6 +21,7 @@ The command gets the record's value on standard input, and these variables:
                        and SYNOD_HEADERS_BASE64 those that are not text
   SYNOD_OMITTED        1 if key and headers are left out, above 80 KiB
   SYNOD_TOMBSTONE      1 if the record has no value, otherwise empty
+  TRACEPARENT          the record's trace, if it has one; also TRACESTATE
   SYNOD_CONTENT_TYPE, SYNOD_TIMESTAMP, SYNOD_TOPIC, SYNOD_TOPIC_ID,
   SYNOD_PARTITION, SYNOD_OFFSET, SYNOD_ATTEMPT, SYNOD_SOURCE, SYNOD_FENCE,
   SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_KEY)

@@ -4,6 +4,7 @@ import {
   type GroupRecord,
   type SynodRecord,
 } from '../../../clients/typescript/src/client.ts'
+import { traceIn } from '../../../clients/typescript/src/trace.ts'
 import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
 /** Linux starts no command with a variable above 128 KiB. Only a Kafka producer can store a key and headers of this size. */
@@ -32,6 +33,7 @@ export function recordInput(record: GroupRecord): CommandInput {
   const value = record.rawValue()
   const variables: Record<string, string> = {
     ...topicVariables(record),
+    ...traceVariables(headers),
     SYNOD_PARTITION: String(record.partition),
     SYNOD_OFFSET: String(record.offset),
     SYNOD_ATTEMPT: String(record.attempt),
@@ -70,6 +72,13 @@ export function recordLine(record: SynodRecord, rawValue: Uint8Array | undefined
 
 function topicVariables({ topic, topicId }: GroupRecord): Record<string, string> {
   return { SYNOD_TOPIC: topic, SYNOD_TOPIC_ID: topicId }
+}
+
+/** OpenTelemetry's names for a trace in the environment. A record without a trace leaves the command in that of the worker. */
+function traceVariables(headers: GroupRecord['headers']): Record<string, string> {
+  const { traceparent, tracestate } = traceIn(headers)
+  if (traceparent === undefined) return {}
+  return { TRACEPARENT: withoutNul(traceparent), TRACESTATE: withoutNul(tracestate) }
 }
 
 /** A variable cannot hold NUL, and a part of the text would mislead. */

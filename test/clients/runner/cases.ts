@@ -9,6 +9,7 @@ export const CASES = [
   'hard-json',
   'binary-keys',
   'keys',
+  'traces',
   'table',
   'resume',
   'not-found',

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import type { TestContext } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { SECOND_SIGNAL_AFTER_MS } from '../../../src/cli/process/signals.ts'
-import { startDev } from '../../support/dev-cluster.ts'
+import { MAIN, startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { call, json } from '../api.ts'
+import { call, createTopic, json } from '../api.ts'
 import {
   GATED,
   LONG_NUMBER,
@@ -97,6 +97,23 @@ const CASES: Cases = {
       '1||||{}|{}|id|source|',
       '',
     ])
+  },
+
+  async 'a trace goes from produce through work to the records of its command'(t, url) {
+    const traceparent = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
+    const script = `echo "$TRACEPARENT/$TRACESTATE"; echo bill | '${process.execPath}' '${MAIN}' produce traced-out >&2`
+    const scene = await openScene(t, url, 'traced', ['{}'], script)
+    await createTopic(url, 'traced-out', { partitions: 1 })
+    const traced = `echo order | TRACEPARENT=${traceparent} TRACESTATE=shop=1 "$@"`
+    assert.equal(await scene.synod('produce traced', traced).code, 0)
+    const worker = scene.work('', 'TRACEPARENT=é TRACESTATE=own=1 exec "$@"')
+    await worker.prints(/0@1 done/)
+    assert.equal(worker.said.out, `é/own=1\n${traceparent}/shop=1\n`)
+    const { body } = await call(url, '/v1/topics/traced-out/records?from=earliest')
+    assert.deepEqual(
+      (body['records'] as { headers?: object }[]).map(({ headers }) => headers),
+      [undefined, { traceparent, tracestate: 'shop=1' }],
+    )
   },
 
   async 'a command can open its descriptors by name, and gets no input that an earlier one has left'(t, url) {

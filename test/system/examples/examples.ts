@@ -16,6 +16,11 @@ const OUTPUTS: Readonly<Record<ExampleName, string>> = {
   worker: '…ada owes 30…',
   bulk: '…sum 50005000',
   projection: '…ada 42…',
+  traced: 'ordered in trace …\nshipped a book in trace …\ntraces: 1',
+}
+/** These programs end by themselves. Their filters print last, so that Ctrl-C does not come before the ack. */
+const FILTERS: Partial<typeof OUTPUTS> = {
+  traced: ` | awk '{ print } !seen[$NF]++ { count++ } END { print "traces: " count }'`,
 }
 const CURL_OUTPUTS: Partial<typeof OUTPUTS> = {
   producer: '{…"offset":0…}\n{…"offset":1…}',
@@ -53,7 +58,7 @@ export async function followKeyExamples(reader: Reader): Promise<void> {
 /** Runs the programs of examples/ in order, on the cluster as the reader has left it. */
 export async function followExamples(reader: Reader, language: Language): Promise<void> {
   for (const [name, shown] of Object.entries(language === 'curl' ? CURL_OUTPUTS : OUTPUTS)) {
-    const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}\n`
+    const code = `${scriptOf(language, exampleFile(language, name as ExampleName))}${FILTERS[name as ExampleName] ?? ''}\n`
     await reader.follow({ language: 'sh', code, line: 1, shown })
   }
 }

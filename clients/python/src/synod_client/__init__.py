@@ -14,6 +14,7 @@ from .selection import Selection
 from .session import Credit
 from .subscription import BatchSubscription, Subscription
 from .table import Table
+from .trace import in_trace_of
 from .values import LatestValue, ValueReceipt, Values
 
 __all__ = [
@@ -41,4 +42,5 @@ __all__ = [
     "Token",
     "ValueReceipt",
     "Values",
+    "in_trace_of",
 ]

@@ -13,6 +13,7 @@ import httpx
 from .access import Access, headers_of
 from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
+from .trace import active_trace
 
 CALL_TIMEOUT = 30.0
 _BACKOFF_FIRST = 0.1
@@ -88,6 +89,8 @@ class Brokers:
         try_timeout = self._try_timeout + wait_of(f"{path}&{urlencode(given)}")
         # httpx encodes strings only as ASCII.
         written = httpx.Headers(headers, encoding="utf-8")
+        if method != "GET":
+            written.update(active_trace())
         give_up_at = time.monotonic() + timeout
         may_have_happened = False
         failures = 0

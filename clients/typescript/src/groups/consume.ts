@@ -1,6 +1,7 @@
 import { checked } from '../known-options.ts'
 import type { Reachability } from '../reachability.ts'
 import { selectionFields } from '../selection.ts'
+import { inPresentContext, inTraceOf } from '../trace.ts'
 import { Consumer, type Job } from './consumer.ts'
 import { PermanentFailure, reasonFor } from './failure.ts'
 import { failed, GIVEN_BACK, type GroupRecord } from './lease.ts'
@@ -80,7 +81,8 @@ export async function work(
   handler: Handler,
 ): Promise<void> {
   checkOptions(options, WORK_OPTIONS)
-  await pool(options, reachability, recordOf, SINGLE, handler)
+  checkHandler(handler)
+  await pool(options, reachability, recordOf, SINGLE, (record) => inTraceOf(record, () => handler(record)))
 }
 
 export async function workBatch(
@@ -89,6 +91,7 @@ export async function workBatch(
   handler: Handler<GroupBatch>,
 ): Promise<void> {
   checkOptions(options, [...WORK_OPTIONS, ...BATCH_OPTIONS])
+  checkHandler(handler)
   await pool(options, reachability, batchOf, batchIntake(options), handler)
 }
 
@@ -136,8 +139,7 @@ async function pool<Input>(
   intake: Intake,
   handler: Handler<Input>,
 ): Promise<void> {
-  if (typeof handler !== 'function')
-    throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
+  const handle = inPresentContext(handler)
   const { concurrency = 1, onError } = options
   checkRange('concurrency', concurrency, 1, 1_000)
   const onThrown = (job: Job, error: unknown): void => {
@@ -152,7 +154,7 @@ async function pool<Input>(
   }
   const run = async (job: Job): Promise<void> => {
     try {
-      await handler(inputOf(job))
+      await handle(inputOf(job))
       consumer.complete(job)
     } catch (thrown) {
       try {
@@ -197,6 +199,11 @@ function checkOptions<Options extends GroupOptions>(
   // Called for its check of the keys.
   selectionFields(options)
   checkRange('stopTimeoutMs', options.stopTimeoutMs ?? 0, 0, 86_400_000)
+}
+
+function checkHandler(handler: unknown): void {
+  if (typeof handler !== 'function')
+    throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
 }
 
 function checkRange(name: string, value: number, min: number, max: number): void {

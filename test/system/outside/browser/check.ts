@@ -20,6 +20,7 @@ import { shareAmongPages } from './page-group.ts'
 import { speakFromPage } from './page-calls.ts'
 
 const SCRIPT = fileURLToPath(new URL('./client-script.js', import.meta.url))
+const NOT_IN_PAGE = ['hard-json', 'keys', 'traces', 'table', 'wrong-port', 'broken-stream', 'large-frame']
 const SILENCE_MS = 180_000
 
 /** Chromium: its EventSource, WebSocket and fetch in a page of another origin, the TypeScript client there, and `/docs`. */
@@ -58,9 +59,7 @@ async function runClient(): Promise<string> {
     const { cases, faults } = await runScript({
       command: [process.execPath, SCRIPT, cluster.urls.join(',')],
       deeds: cluster,
-      cases: CASES.filter(
-        (name) => !['hard-json', 'wrong-port', 'broken-stream', 'large-frame'].includes(name),
-      ),
+      cases: CASES.filter((name) => !NOT_IN_PAGE.includes(name)),
       silenceMs: SILENCE_MS,
       onCase: ({ name, isPassed, detail }) =>
         console.log(`  ${name}: ${isPassed ? 'passed' : `FAILED, ${detail}`}`),

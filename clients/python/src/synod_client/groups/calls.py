@@ -7,6 +7,7 @@ from typing import Literal
 
 from ..brokers import Brokers
 from ..selection import Selection, selection_members
+from ..trace import in_trace_of
 from .consumer import Consumer
 from .link import GroupMode, Membership
 from .loop import GroupSubscription
@@ -88,10 +89,13 @@ class GroupCalls:
         Like `consume`, but runs `concurrency` handlers at once (up to 1,000; in ordered mode, one per partition). A
         record is done when its handler returns, and has failed when it raises. A handler is cancelled when its lease is
         lost, at the group's time limit, after `stop_timeout`, and when this call is cancelled.
+        With OpenTelemetry, the handler runs in the record's trace.
         """
         intake = Intake(concurrency, stop_timeout=stop_timeout)
         consumer = self._join(Membership(topic, group, mode, start, member, selection), intake, stop)
-        await Worker(consumer, lambda job: handler(job.records[0])).run()
+        await Worker(
+            consumer, lambda job: handler(job.records[0]), lambda job: in_trace_of(job.records[0])
+        ).run()
 
     async def work_batch(
         self,

@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import types
 from collections.abc import Awaitable, Callable, Generator
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from .consumer import Consumer, Job
@@ -18,9 +19,15 @@ _tasks: set[asyncio.Task[None]] = set()
 
 
 class Worker:
-    def __init__(self, consumer: Consumer, handle: Callable[[Job], Awaitable[object]]) -> None:
+    def __init__(
+        self,
+        consumer: Consumer,
+        handle: Callable[[Job], Awaitable[object]],
+        context_of: Callable[[Job], AbstractContextManager[None]] = lambda _: nullcontext(),
+    ) -> None:
         self._consumer = consumer
         self._handle = handle
+        self._context_of = context_of
         caller = asyncio.current_task()
         assert caller is not None
         self._caller, self._earlier_cancellations = caller, caller.cancelling()
@@ -51,9 +58,11 @@ class Worker:
     async def _work_on(self, job: Job) -> None:
         consumer = self._consumer
         try:
-            result = self._handle(job)
+            with self._context_of(job):
+                result = self._handle(job)
+                if inspect.isawaitable(result):
+                    await _with_pulse(result, consumer.pulse)
             if inspect.isawaitable(result):
-                await _with_pulse(result, consumer.pulse)
                 consumer.complete(job)
             else:
                 # As a failure, this mistake would repeat and then park every record of the topic.

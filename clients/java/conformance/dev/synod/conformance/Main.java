@@ -29,6 +29,7 @@ public final class Main {
       Talk.report("hard-json", () -> HardJsonCase.run(client));
       Talk.report("binary-keys", () -> BinaryKeysCase.run(client));
       Talk.report("keys", () -> KeyCases.keys(client));
+      Talk.report("traces", () -> TracesCase.run(client));
       Talk.report("table", () -> KeyCases.table(new SynodClient(urls)));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");

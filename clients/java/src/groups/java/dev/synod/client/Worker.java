@@ -68,6 +68,12 @@ public final class Worker implements AutoCloseable {
     }
   }
 
+  static void handleInTrace(Handler<GroupRecord> handler, GroupRecord record) throws Exception {
+    try (Traces.Scope scope = Traces.inTraceOf(record)) {
+      handler.handle(record);
+    }
+  }
+
   private void addThread() {
     try {
       if (!consumer.isStopping()) {

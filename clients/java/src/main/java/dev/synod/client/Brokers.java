@@ -150,7 +150,9 @@ final class Brokers implements Interceptor {
     if (!prefix.equals("/")) {
       url.encodedPath(prefix.replaceAll("/$", "") + asked.encodedPath());
     }
-    Request request = chain.request().newBuilder().url(url.build()).tag(Attempt.class, attempt).build();
+    Request.Builder addressed = chain.request().newBuilder().url(url.build()).tag(Attempt.class, attempt);
+    Traces.addTo(addressed, chain.request());
+    Request request = addressed.build();
     try {
       Response response =
           chain

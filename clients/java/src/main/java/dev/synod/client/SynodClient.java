@@ -302,11 +302,11 @@ public final class SynodClient implements AutoCloseable {
     return new GroupSubscription<>(join(topic, group, Intake.inBatches(group)), job -> job.records);
   }
 
-  /** Like {@code consume}, but returns at once, and calls the handler in as many threads as the group's concurrency. */
+  /** Like {@code consume}, but returns at once. As many threads as the group's concurrency call the handler, in the record's trace. */
   public Worker work(String topic, Group group, Worker.Handler<GroupRecord> handler) {
     checkAutomaticAcks(group);
     Objects.requireNonNull(handler, "A worker needs a handler.");
-    return new Worker(join(topic, group, Intake.singly(group)), job -> handler.handle(job.first()));
+    return new Worker(join(topic, group, Intake.singly(group)), job -> Worker.handleInTrace(handler, job.first()));
   }
 
   /** Like {@code work}, for {@linkplain Group#withBatches batches}. */

@@ -1,0 +1,63 @@
+/** Carries OpenTelemetry's context to and from records. See "Traces" in clients/DESIGN.md. */
+import type { SynodRecord } from './records.ts'
+
+type Carrier = Record<string, string>
+
+/** What an SDK registers. Both parts are absent until then. */
+interface Registered {
+  readonly context?: {
+    active(): object
+    with<Result>(context: object, run: () => Result): Result
+  }
+  readonly propagation?: {
+    inject(context: object, carrier: Carrier, setter: typeof ACCESS): void
+    extract(context: object, carrier: Carrier, getter: typeof ACCESS): object
+  }
+}
+
+/** All copies of @opentelemetry/api 1.x meet under this key. An import would need a bundler, also in pages without tracing. */
+const API = Symbol.for('opentelemetry.js.api.1')
+const TRACE_HEADER = /^trace(?:parent|state)$/i
+
+const ACCESS = {
+  keys: (carrier: Carrier): string[] => Object.keys(carrier),
+  get: (carrier: Carrier, name: string): string | undefined => carrier[name],
+  set: (carrier: Carrier, name: string, value: string): void => void (carrier[name] = value),
+}
+
+const registered = (): Registered => (globalThis as { [API]?: Registered })[API] ?? {}
+
+/** Returns only `traceparent` and `tracestate`, with names in lower case. */
+export function traceIn(headers: SynodRecord['headers'] = {}): Carrier {
+  const trace: Carrier = {}
+  for (const [name, value] of Object.entries(headers))
+    if (value !== null && TRACE_HEADER.test(name)) trace[name.toLowerCase()] = value
+  return trace
+}
+
+/** Adds the active trace to the headers of a request, unless they have one. */
+export function withActiveTrace(headers: Readonly<Carrier> = {}): Readonly<Carrier> {
+  const { context, propagation } = registered()
+  if (context === undefined || 'traceparent' in headers) return headers
+  const injected: Carrier = {}
+  propagation?.inject(context.active(), injected, ACCESS)
+  return { ...traceIn(injected), ...headers }
+}
+
+/**
+ * Calls `run` in the record's OpenTelemetry trace, so that its spans and its produces continue that trace. `work` does this by
+ * itself. Without an SDK, or if the record has no trace, it only calls `run`.
+ */
+export function inTraceOf<Result>({ headers }: Pick<SynodRecord, 'headers'>, run: () => Result): Result {
+  const { context, propagation } = registered()
+  if (context === undefined || propagation === undefined) return run()
+  return context.with(propagation.extract(context.active(), traceIn(headers), ACCESS), run)
+}
+
+/** Binds a handler to the present context. One handler's ack can start the next, which must not continue its trace. */
+export function inPresentContext<Input>(handler: (input: Input) => unknown): (input: Input) => unknown {
+  const { context } = registered()
+  if (context === undefined) return handler
+  const present = context.active()
+  return (input) => context.with(present, () => handler(input))
+}
