@@ -31,7 +31,8 @@ export function contextOf({ headers }: Pick<RequestHead, 'headers'>): ContextHea
 
 /** W3C Trace Context ignores an invalid `traceparent` together with its `tracestate`, and an invalid `tracestate` alone. */
 function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, string][] {
-  const fields = TRACEPARENT.exec(String(traceparent))?.[1]
+  // OpenTelemetry's instrumentation of Node's fetch adds its headers to those that the caller has set.
+  const fields = TRACEPARENT.exec(String(traceparent).split(',', 1)[0]!)?.[1]
   if (fields === undefined) return []
   const trace: [string, string][] = [['traceparent', `00${fields}`]]
   if (typeof tracestate !== 'string') return trace
@@ -41,7 +42,7 @@ function traceOf({ traceparent, tracestate }: RequestHead['headers']): [string, 
     .filter((member) => member !== '')
   const isValid =
     members.length <= TRACESTATE_MEMBERS_MAX && members.every((each) => TRACESTATE_MEMBER.test(each))
-  if (isValid && members.length > 0) trace.push(['tracestate', members.join()])
+  if (isValid && members.length > 0) trace.push(['tracestate', [...new Set(members)].join()])
   return trace
 }
 

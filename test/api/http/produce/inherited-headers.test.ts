@@ -86,7 +86,6 @@ test('invalid trace headers are ignored', () => {
     valid.toUpperCase(),
     valid.slice(1),
     `${valid}-more`,
-    `${valid}, ${valid}`,
     `ff${valid.slice(2)}`,
     `01${valid.slice(2)}x`,
     `00-${'0'.repeat(32)}-00f067aa0ba902b7-01`,
@@ -103,6 +102,14 @@ test('invalid trace headers are ignored', () => {
       ['tracestate', 'a=1,b=2'],
     ],
   )
+})
+
+test('the first of repeated trace headers counts', () => {
+  const headers = { traceparent: `${trace(1)}, ${trace(2)}`, tracestate: 'a=1,b=2, a=1,b=2' }
+  assert.deepEqual(contextOf({ headers }), [
+    ['traceparent', trace(1)],
+    ['tracestate', 'a=1,b=2'],
+  ])
 })
 
 test('inherited headers count towards the limits of a record', async (t) => {
