@@ -1029,6 +1029,7 @@ components:
         - invalid-parameter
         - invalid-offset
         - invalid-cursor
+        - invalid-copy
         - unauthenticated
         - token-expired
         - forbidden
@@ -1051,6 +1052,8 @@ components:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
+        - topic-not-restoring
         - not-a-replica
         - reassignment-in-progress
         - would-lose-quorum

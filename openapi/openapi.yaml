@@ -40,14 +40,14 @@ components:
       description: |-
         An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
 
-        - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
+        - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
         - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
-        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
         - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
         - 410: `offset-trimmed`, `topic-deleted`
         - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
@@ -165,6 +165,7 @@ components:
         - invalid-parameter
         - invalid-offset
         - invalid-cursor
+        - invalid-copy
         - unauthenticated
         - token-expired
         - forbidden
@@ -187,6 +188,8 @@ components:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
+        - topic-not-restoring
         - not-a-replica
         - reassignment-in-progress
         - would-lose-quorum
@@ -2779,6 +2782,12 @@ components:
         transactions:
           type: boolean
           description: Whether transactions may write to the topic. An open one delays all readers of its partitions.
+        origin:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,200}$
+          description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -2801,6 +2810,7 @@ components:
         - keyPlacement
         - kafkaSettings
         - transactions
+        - origin
         - closed
     TopicStats:
       type: object
@@ -3094,6 +3104,12 @@ components:
         transactions:
           type: boolean
           description: Whether transactions may write to the topic. An open one delays all readers of its partitions.
+        origin:
+          type:
+            - string
+            - "null"
+          pattern: ^[ -~]{1,200}$
+          description: "What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none."
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -3697,6 +3713,53 @@ components:
       required:
         - beforeOffset
       additionalProperties: false
+    CopyBounds:
+      type: object
+      properties:
+        logStart:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The first offset that can be read.
+          format: int64
+        end:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The high watermark.
+          format: int64
+        rewrite:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
+          format: int64
+      required:
+        - logStart
+        - end
+        - rewrite
+    CopyReceipt:
+      type: object
+      properties:
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The end of the partition.
+          format: int64
+        recordCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The records of the body that the partition has now, including those that it already had.
+          format: int64
+        isCut:
+          type: boolean
+          description: A record has reached `before`. Send no further segments.
+      required:
+        - nextOffset
+        - recordCount
+        - isCut
     Fetched:
       type: object
       properties:
@@ -4988,6 +5051,68 @@ components:
             - dismiss
           description: "Instead of the lists: what to do with all parked records."
       additionalProperties: false
+    GroupCopyList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupCopy"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    GroupCopy:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: The name in the source. A restore takes the one in its path.
+          example: mailer
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        selection:
+          $ref: "#/components/schemas/Selection"
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+        paused:
+          type: boolean
+          description: Whether the group is paused.
+        positions:
+          type: array
+          items:
+            type: object
+            properties:
+              partition:
+                type: integer
+                minimum: 0
+                maximum: 99999
+                description: The partition number, starting at 0.
+                format: int64
+              nextOffset:
+                type: integer
+                minimum: 0
+                maximum: 999999999999999
+                description: The offset at which the group continues.
+                format: int64
+            required:
+              - partition
+              - nextOffset
+            additionalProperties: false
+          maxItems: 1000
+          description: Where the group continues. Other partitions begin at offset 0.
+        createdByKafka:
+          type: boolean
+          description: A Kafka consumer has created the group.
+        progress:
+          type: string
+          description: "Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets."
+      required:
+        - mode
+        - positions
+      additionalProperties: false
     Cluster:
       type: object
       properties:
@@ -6260,6 +6385,113 @@ components:
           format: int64
       additionalProperties: false
       description: Omitted limits are unchanged. `null` removes a limit.
+    KeyCopyList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/KeyCopy"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    KeyCopy:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          example: KijqdREQEUr1
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        createdAt:
+          type: string
+          format: date-time
+          description: When the key was created.
+          example: 2026-01-31T12:00:00.000Z
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the key expires.
+          example: 2026-01-31T12:00:00.000Z
+        hash:
+          type: string
+          pattern: ^[\w-]{43}$
+          description: The SHA-256 of the secret. Only `anonymous` has none.
+        scram:
+          type: object
+          properties:
+            sha256:
+              type: string
+              pattern: ^[\w-]{86}$
+              description: For SCRAM-SHA-256.
+            sha512:
+              type: string
+              pattern: ^[\w-]{171}$
+              description: For SCRAM-SHA-512.
+          required:
+            - sha256
+            - sha512
+          additionalProperties: false
+          description: The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
+      required:
+        - id
+        - name
+        - grants
+        - limits
+      additionalProperties: false
+    RestoredKeys:
+      type: object
+      properties:
+        restored:
+          type: array
+          items:
+            type: string
+          description: The ids of the keys that work again from now on.
+        existing:
+          type: array
+          items:
+            type: string
+          description: The ids that the cluster already had. These keys are unchanged.
+        brokersBehind:
+          type: array
+          items:
+            type: string
+            description: The id of a broker.
+            example: "1"
+          description: The change holds at all brokers except these, which are down or did not confirm it in time.
+      required:
+        - restored
+        - existing
+        - brokersBehind
+    KeyCopies:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/KeyCopy"
+          maxItems: 1000
+          description: The keys.
+      required:
+        - items
+      additionalProperties: false
     ChangedIssuer:
       type: object
       properties:
@@ -6659,6 +6891,27 @@ components:
       description: "`true` returns 307 if one other broker leads all partitions of the request."
       name: redirect
       in: query
+    partition-path:
+      schema:
+        type: integer
+        format: int32
+        minimum: 0
+        maximum: 99999
+        description: The partition number, starting at 0.
+        example: 0
+      required: true
+      description: The partition number, starting at 0.
+      name: partition
+      in: path
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
     consistency-query:
       schema:
         type: string
@@ -6681,18 +6934,6 @@ components:
       description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
       name: read-after
       in: header
-    partition-path:
-      schema:
-        type: integer
-        format: int32
-        minimum: 0
-        maximum: 99999
-        description: The partition number, starting at 0.
-        example: 0
-      required: true
-      description: The partition number, starting at 0.
-      name: partition
-      in: path
     limit-query:
       schema:
         type: integer
@@ -6704,15 +6945,6 @@ components:
       required: false
       description: The maximum number of items.
       name: limit
-      in: query
-    pageToken-query:
-      schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
-      required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
       in: query
     broker-path:
       schema:
@@ -7436,6 +7668,7 @@ paths:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
         - offset-mismatch
         - key-misplaced
         - record-too-large
@@ -7607,6 +7840,7 @@ paths:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
         - offset-mismatch
         - key-misplaced
         - record-too-large
@@ -7700,6 +7934,7 @@ paths:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
         - offset-mismatch
         - key-misplaced
         - record-too-large
@@ -7795,6 +8030,7 @@ paths:
         - key-misplaced
         - record-too-large
         - topic-closed
+        - topic-read-only
         - topic-full
         - disk-full
         - not-enough-in-sync
@@ -8173,6 +8409,7 @@ paths:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
         - offset-mismatch
         - key-misplaced
         - record-too-large
@@ -8289,6 +8526,7 @@ paths:
         - sequence-gap
         - key-required
         - topic-closed
+        - topic-read-only
         - offset-mismatch
         - key-misplaced
         - record-too-large
@@ -8777,6 +9015,154 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Trimmed"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/partitions/{partition}/copy/bounds:
+    get:
+      operationId: getCopyBounds
+      tags:
+        - records
+      summary: Show which offsets a backup of a partition must cover
+      description: Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - upgrade-unfinished
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+      responses:
+        "200":
+          description: The bounds.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CopyBounds"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/partitions/{partition}/copy:
+    get:
+      operationId: readCopy
+      tags:
+        - records
+      summary: Read records in their stored form, for a backup
+      description: Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - upgrade-unfinished
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 140737488355328
+            description: "The first offset. Default: the start of the log."
+          required: false
+          description: "The first offset. Default: the start of the log."
+          name: from
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 140737488355328
+            description: "The end (exclusive). Default: the high watermark."
+          required: false
+          description: "The end (exclusive). Default: the high watermark."
+          name: until
+          in: query
+      responses:
+        "200":
+          description: The segments.
+          headers:
+            Copy-Next:
+              schema:
+                type: string
+                description: The offset at which the next read begins.
+              required: true
+              description: The offset at which the next read begins.
+          content:
+            application/vnd.synod.copy:
+              schema:
+                type: string
+                format: binary
+        default:
+          $ref: "#/components/responses/Problem"
+    post:
+      operationId: appendCopy
+      tags:
+        - records
+      summary: Restore records with their offsets and times
+      description: "Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - upgrade-unfinished
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-copy
+        - batch-too-large
+        - unsupported-media-type
+        - topic-not-restoring
+        - offset-mismatch
+        - not-enough-in-sync
+        - disk-full
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 140737488355328
+            description: The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
+          required: false
+          description: The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
+          name: start
+          in: query
+        - schema:
+            type: string
+            format: date-time
+            description: The restore ends at the first record that was appended at or after this time.
+            example: 2026-01-31T12:00:00.000Z
+          required: false
+          description: The restore ends at the first record that was appended at or after this time.
+          name: before
+          in: query
+      requestBody:
+        required: false
+        content:
+          application/vnd.synod.copy:
+            example: ""
+            schema:
+              type: string
+              format: binary
+      responses:
+        "200":
+          description: A majority of the replicas has the records.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CopyReceipt"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/next:
@@ -9611,6 +9997,92 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupErrorList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/copy/groups:
+    get:
+      operationId: listGroupCopies
+      tags:
+        - groups
+      summary: Read the consumer groups of a topic, for a backup
+      description: Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-cursor
+        - upgrade-unfinished
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/pageToken-query"
+      responses:
+        "200":
+          description: A page of groups.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupCopyList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/copy/groups/{group}:
+    put:
+      operationId: restoreGroup
+      tags:
+        - groups
+      summary: Restore a consumer group
+      description: "Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-config
+        - partition-not-found
+        - topic-not-restoring
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              mode: queue
+              config:
+                leaseMs: 60000
+              positions:
+                - partition: 0
+                  nextOffset: 17
+            schema:
+              $ref: "#/components/schemas/GroupCopy"
+      responses:
+        "200":
+          description: Restored.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupInfo"
         default:
           $ref: "#/components/responses/Problem"
   /v1/cluster:
@@ -10727,6 +11199,69 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ChangedKey"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/copy/keys:
+    get:
+      operationId: listKeyCopies
+      tags:
+        - access
+      summary: Read the keys with their hashes, for a backup
+      description: Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+      x-problems:
+        - invalid-cursor
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/pageToken-query"
+      responses:
+        "200":
+          description: A page of keys.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/KeyCopyList"
+        default:
+          $ref: "#/components/responses/Problem"
+    post:
+      operationId: restoreKeys
+      tags:
+        - access
+      summary: Restore keys, so that their secrets work again
+      description: Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              items:
+                - id: KijqdREQEUr1
+                  name: shop
+                  grants:
+                    - produce:orders
+                  limits: {}
+                  hash: n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg
+            schema:
+              $ref: "#/components/schemas/KeyCopies"
+      responses:
+        "200":
+          description: Restored.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RestoredKeys"
         default:
           $ref: "#/components/responses/Problem"
   /v1/issuers/{issuer}:

@@ -61,6 +61,11 @@ export const ERRORS = {
     cause: 'The cursor or page token is corrupt or truncated, or does not cover a requested partition.',
     hint: 'Send the cursor or page token unchanged, or start again from the beginning.',
   }),
+  'invalid-copy': permanent({
+    title: 'The copy is not valid',
+    cause: 'The body is not a series of consecutive segments, or one of them is damaged. Nothing was stored.',
+    hint: 'Send whole segments, unchanged and in order. To check a backup, run synod backup verify.',
+  }),
   unauthenticated: permanent({
     title: 'The credentials are missing or not valid',
     cause:
@@ -192,6 +197,16 @@ export const ERRORS = {
     title: 'The topic is closed for writes',
     cause: 'The topic is closed. It can be read, but accepts no new records.',
     hint: 'Reopen the topic with PATCH and {"config":{"closed":false}}.',
+  }),
+  'topic-read-only': permanent({
+    title: 'The topic is being restored',
+    cause: 'The topic has an origin. It can be read, but takes only copies until its restore has ended.',
+    hint: 'Wait for the restore, or resume it. To keep the topic as it is, PATCH it with {"config":{"origin":null}}.',
+  }),
+  'topic-not-restoring': permanent({
+    title: 'The topic takes no copies',
+    cause: 'Only a topic that was created with an origin takes copies, and only until that is cleared.',
+    hint: 'Restore into a new topic: create it with {"config":{"origin":"my backup"}}.',
   }),
   'not-a-replica': permanent({
     title: 'The broker holds no replica of the partition',

@@ -171,6 +171,14 @@ export const TOPIC_SETTINGS = {
     default: true,
     doc: 'Whether transactions may write to the topic. An open one delays all readers of its partitions.',
   },
+  origin: {
+    kind: 'text',
+    level: 3,
+    default: null,
+    pattern: /^[ -~]{1,200}$/,
+    nullMeans: 'none',
+    doc: 'What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one.',
+  },
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 
@@ -182,6 +190,11 @@ export function isCompacted({ cleanup }: Pick<TopicConfig, 'cleanup'>): boolean 
 
 export function hasKeyIndex(config: Pick<TopicConfig, 'cleanup' | 'keyIndex' | 'keyPlacement'>): boolean {
   return config.keyIndex || (isCompacted(config) && config.keyPlacement !== 'free')
+}
+
+/** The settings that retention and compaction obey. They wait for the end of a restore, and then judge the whole log. */
+export function cleanupOf(config: TopicConfig): TopicConfig {
+  return config.origin === null ? config : { ...config, cleanup: 'none' }
 }
 
 export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)

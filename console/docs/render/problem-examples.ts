@@ -75,6 +75,15 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   ],
   'sequence-gap': [PRODUCER, RECORDS, 'The next Producer-Seq is 5.', { expectedSeq: 5 }],
   'topic-closed': [...PRODUCE, "Topic 'orders' is closed."],
+  'topic-read-only': [
+    ...PRODUCE,
+    "Topic 'orders' is being restored from a backup, and accepts no other records.",
+  ],
+  'topic-not-restoring': [
+    '-X POST',
+    `${ORDERS}/partitions/0/copy`,
+    "Topic 'orders' has no origin, so it takes no copies.",
+  ],
   'not-a-replica': [
     `-d '{"broker":"4"}'`,
     `${ORDERS}/partitions/0/leader`,

@@ -11,6 +11,8 @@ import { NO_BODY, type ApiRequest, type Exchange } from './server/context.ts'
 import { admitRequest } from './server/credentials.ts'
 import { checkEncoding, parseQuery, type RequestHead } from './server/request.ts'
 
+const COPY_VALUES_MAX = 20_000
+
 /** What happens to a request between routing and its handler. The Hono app and the requests that bypass it all use these steps. */
 export class Steps {
   readonly #bodies: BodyReader
@@ -67,13 +69,14 @@ export class Steps {
     const { incoming } = request
     request.query = parseQuery(ignoresQuery ? '' : request.search, this.#queryNames, this.#listNames)
     if (route.request?.body !== undefined) checkEncoding(incoming)
-    if (body === 'record' || body === 'batch')
+    if (body !== undefined && body !== 'admin')
       checkWriteRoom(request, Number(incoming.headers['content-length'] ?? 0))
   }
 
   #setBody(request: ApiRequest, kind: BodyKind, bytes: Buffer): void {
     request.authorize(request.need)
-    if (kind !== 'record') checkJsonType(request.incoming, this.#endpoint.route, bytes)
+    if (kind === 'copy') checkCopyBody(request.incoming, this.#endpoint.route, bytes)
+    else if (kind !== 'record') checkJsonType(request.incoming, this.#endpoint.route, bytes)
     request.body = bytes
   }
 
@@ -100,7 +103,7 @@ export class Steps {
 
 /** Streams and ingests are slowed down later instead of being rejected. */
 function limitOf({ route: { access }, body, isStream }: Endpoint): Terms['limit'] {
-  if (body === 'record' || body === 'batch') return 'produceBytesPerSecond'
+  if (body !== undefined && body !== 'admin') return 'produceBytesPerSecond'
   const isRead = ['read', 'read-keys', 'consume'].includes(access) && body === undefined && isStream !== true
   return isRead ? 'readBytesPerSecond' : undefined
 }
@@ -112,6 +115,19 @@ function payWhenSent({ meter, principal, outgoing }: Exchange): void {
     if (outgoing.statusCode === 200)
       meter.pay('readBytesPerSecond', Number(outgoing.getHeader('content-length') ?? 0))
   })
+}
+
+/** A copy in JSON is large only because of one text. As many bytes of small values would take long to parse. */
+function checkCopyBody(request: RequestHead, route: Route, body: Buffer): void {
+  if (route.request?.body?.content['application/json'] === undefined) return
+  checkJsonType(request, route, body)
+  let count = 0
+  for (const mark of ',[{')
+    for (let at = body.indexOf(mark); at >= 0; at = body.indexOf(mark, at + 1))
+      if (++count > COPY_VALUES_MAX)
+        throw new SynodError('batch-too-large', `The body has more than ${COPY_VALUES_MAX} JSON values.`, {
+          hint: 'Send the copy as you have received it.',
+        })
 }
 
 /** A body without a content type, or with curl's default type, counts as JSON. */

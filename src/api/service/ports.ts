@@ -5,6 +5,7 @@ import type { KafkaConsumers } from '../../services/groups/port/kafka-consumers.
 import type { KafkaGroups } from '../../services/groups/port/kafka.ts'
 import type { Cluster } from '../../services/insight/port/cluster.ts'
 import type { Statistics } from '../../services/insight/port/statistics.ts'
+import type { LogCopies } from '../../services/log/port/copy.ts'
 import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
@@ -19,6 +20,7 @@ import type { Transactions } from '../../services/transactions/port/transactions
 export interface Ports {
   readonly log: Log
   readonly latest: LatestValues
+  readonly copies: LogCopies
   readonly topics: Topics
   readonly cluster: Cluster
   readonly operations: OperationsPort

@@ -61,6 +61,10 @@ export interface Access {
   ): Promise<Propagated<Key>>
   /** Errors: those of `alterKey`. */
   revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
+  /** Like `keys`, for a backup: it includes every change that was confirmed before the call. */
+  currentKeys(): Promise<readonly Key[]>
+  /** Adds the keys whose ids are unknown, all at once, and resolves with these ids. Errors: 'invalid-config'. */
+  restoreKeys(keys: readonly Omit<Key, 'revision'>[], by: Author): Promise<Propagated<readonly string[]>>
 
   /** Sorted by name. */
   issuers(): readonly Issuer[]

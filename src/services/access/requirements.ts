@@ -22,6 +22,10 @@ export const REQUIREMENTS = {
     ['read', 'join'],
     ['read', 'manage'],
   ],
+  'copy-groups': [
+    ['read', 'observe'],
+    ['read', 'manage'],
+  ],
   'see-transaction': [['join'], ['observe']],
   observe: [['observe']],
   operate: [['operate']],

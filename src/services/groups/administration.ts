@@ -1,6 +1,13 @@
 import { configError, groupConfigDiffers, hasCode, requireLevel } from '../../base/errors.ts'
 import { TOPIC_NAME } from '../../base/topic.ts'
-import type { AlteredGroup, ConsumerGroups, GroupChange, GroupRef, RecordQuery } from './port/groups.ts'
+import type {
+  AlteredGroup,
+  ConsumerGroups,
+  GroupChange,
+  GroupCopy,
+  GroupRef,
+  RecordQuery,
+} from './port/groups.ts'
 import {
   defaultGroupConfig,
   groupConfigProblem,
@@ -9,7 +16,8 @@ import {
   GROUP_RULES_LEVEL,
   requireSettingsAt,
 } from './port/settings.ts'
-import type { GroupInfo, RecordAction, RecordState } from './port/status.ts'
+import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
+import { COPY_LEVEL, requireRestoring } from '../log/port/copy.ts'
 import { SELECTION_LEVEL } from '../log/port/selection.ts'
 import { groupNotFound, overloaded, requireVerdict } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
@@ -17,7 +25,9 @@ import { act, listRecords, summarizeErrors, type ActRequest } from './coordinato
 import { describeGroup } from './coordinator/reports/status.ts'
 import { cycleCheck } from './dead-letter-cycles.ts'
 import { GroupCreator } from './group-creator.ts'
-import type { AlterCommand, DeleteCommand } from './machine/commands.ts'
+import type { AlterCommand, CreateCommand, DeleteCommand } from './machine/commands.ts'
+import { encodeProgress } from './machine/copies/progress.ts'
+import { CREATE_REQUEST_PREFIX, isCreatedByKafka } from './machine/kafka/offsets.ts'
 import { groupInfo } from './machine/queries.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
 
@@ -31,6 +41,25 @@ function defineCalls(shards: ShardRouter) {
       await leadership.confirm()
       return leadership.find(key) && groupInfo((await leadership.reach(key)).group)
     }),
+    copy: shards.define(
+      'groups.copy',
+      'read-only',
+      async ({ leadership }, key: GroupKey): Promise<GroupCopy> => {
+        await leadership.confirm()
+        const { group } = await leadership.reach(key)
+        const { mode, selection, config, paused, positions } = groupInfo(group)
+        const progress = encodeProgress(group, leadership.time.atMs())
+        return {
+          mode,
+          selection,
+          config,
+          paused,
+          positions,
+          createdByKafka: isCreatedByKafka(group),
+          progress,
+        }
+      },
+    ),
     describe: shards.define('groups.describe', 'read-only', describeGroup),
     lag: shards.define('groups.lag', 'read-only', async ({ leadership, lagSamples }, key: GroupKey) =>
       lagSamples.of((await leadership.reach(key)).group),
@@ -101,6 +130,45 @@ export class Administration {
     }
   }
 
+  async copyOf(ref: GroupRef): Promise<GroupCopy> {
+    requireLevel(this.#host.metadata.level, COPY_LEVEL, 'A copy of a group')
+    return this.#shards.call(ref, this.#calls.copy, groupKey(ref))
+  }
+
+  async restore(ref: GroupRef, copy: GroupCopy): Promise<GroupInfo> {
+    const { topic, holder } = ref
+    requireRestoring(topic)
+    const starts: GroupPosition[] = []
+    for (const { partition, nextOffset } of copy.positions) {
+      // `#createNew` rejects a partition that does not exist.
+      const end =
+        partition < topic.partitions.length
+          ? await this.#host.log.resolve(
+              topic,
+              partition,
+              { kind: 'latest' },
+              { consistency: 'linearizable' },
+              holder,
+            )
+          : 0
+      starts.push({ partition, nextOffset: Math.min(nextOffset, end) })
+    }
+    await this.delete(ref, undefined).catch((error: unknown) => {
+      if (!hasCode(error, 'group-not-found')) throw error
+    })
+    const { paused, progress, createdByKafka } = copy
+    const request = `${createdByKafka ? CREATE_REQUEST_PREFIX : ''}${this.#host.newId()}`
+    const { group, created } = await this.#createNew(
+      ref,
+      { ...copy, starts },
+      { request, restored: { paused, progress } },
+    )
+    if (created) return group
+    throw overloaded(
+      `Group '${ref.name}' was not restored, because a worker has just created it. Stop the workers, and retry.`,
+    )
+  }
+
   async describe(ref: GroupRef) {
     return requireVerdict(await this.#shards.call(ref, this.#calls.describe, groupKey(ref)))
   }
@@ -146,7 +214,11 @@ export class Administration {
     return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
 
-  async #createNew(ref: GroupRef, { mode = 'ordered', selection, config, starts }: GroupSpec) {
+  async #createNew(
+    ref: GroupRef,
+    { mode = 'ordered', selection, config, starts }: GroupSpec,
+    more?: Pick<CreateCommand, 'request' | 'restored'>,
+  ) {
     const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
     if (problem !== undefined) throw configError(problem)
     await this.#host.ends.check(ref.topic, starts)
@@ -170,6 +242,7 @@ export class Administration {
         config,
         partitions,
         starts,
+        ...more,
       })
     } catch (error) {
       // Another client may have taken the last free place for the same group.

@@ -203,7 +203,7 @@ export class Survey {
       latestRate(runs, nowMs),
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
-      partition.compactionSlot > 0 || partition.transactionGapsBelow > partition.logStart,
+      partition.compactionSlot > 0 || partition.gapsBelow > partition.logStart,
     ]
   }
 

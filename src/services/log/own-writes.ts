@@ -52,6 +52,14 @@ export class OwnWritesLog {
     })
   }
 
+  /** Notes a trim and records that were stored without `append`, outside of any transaction. */
+  acknowledge(topic: Topic, partition: number, start: number, end: number): void {
+    const known = this.#known(groupOf(topic, partition))
+    known.start = Math.max(known.start, start)
+    known.end = Math.max(known.end, end)
+    known.stableEnd = Math.max(known.stableEnd, end)
+  }
+
   async trim(topic: Topic, partition: number, beforeOffset: number, isExact = false): Promise<number> {
     const logStart = await this.#log.trim(topic, partition, beforeOffset, isExact)
     const known = this.#known(groupOf(topic, partition))

@@ -4,6 +4,7 @@ import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import { CopyLog } from './copies/copy-log.ts'
 import { INDEXED_OFFSETS } from './keys/indexed-offsets.ts'
 import { Indexer } from './keys/indexer.ts'
 import { KeyLog } from './keys/key-log.ts'
@@ -56,6 +57,14 @@ export function logService(
     const ownWrites = new OwnWritesLog(log)
     const selected = new SelectedReads({ ...tools, timers: clock, log: ownWrites }, crc32(node.bootId))
     const keys = new KeyLog(node, log, fullDisk)
+    const copies = new CopyLog(node, {
+      log,
+      ownWrites,
+      disk: fullDisk,
+      pace: paceReads,
+      timeoutMs: config.produceTimeoutMs,
+      requireWritable,
+    })
     const port: Log = {
       // An async function would cost every append another promise and three microtasks.
       append(request) {
@@ -82,7 +91,7 @@ export function logService(
       return ownWrites.trim(topic, partition, beforeOffset, node.metadata.level >= EXACT_TRIM_LEVEL)
     }
     return {
-      ports: { log: port, latest: latestValues(keys, ownWrites, traffic) },
+      ports: { log: port, copies, latest: latestValues(keys, ownWrites, traffic) },
       ready: () => void indexer.removeOrphans(),
       provides: { log, trim },
       stop() {

@@ -41,6 +41,8 @@ const WITH_KEY = [
   'createToken',
   'login',
   'listKeys',
+  'listKeyCopies',
+  'restoreKeys',
   'getKey',
   'alterKey',
   'revokeKey',
@@ -55,6 +57,8 @@ const WITH_KEY = [
 function requestOf(method: string, path: string, operation: Operation, known: Known) {
   // Other examples add partitions to the topic, which a key index forbids.
   let address = path.replace('{topic}/keys', 'carts/keys')
+  if (method.toUpperCase() !== 'GET' && path.includes('/copy'))
+    address = address.replace('{topic}', 'restored')
   const query = new URLSearchParams()
   const headers: Record<string, string> = {}
   for (const { name, in: place, schema } of operation.parameters ?? []) {
@@ -192,9 +196,13 @@ function rankOf({ operationId }: Operation): number {
   return place === -1 ? [...LAST, ...WITH_KEY].indexOf(operationId) : place - FIRST.length - 1
 }
 
-/** The examples need more than 100 records in partition 0, and a topic with a key index. */
+/** The examples need more than 100 records in partition 0, a topic with a key index, and one that takes copies. */
 async function fill(url: string): Promise<void> {
   assert.equal((await call(url, '/v1/topics/carts', json('PUT', { config: { keyIndex: true } }))).status, 201)
+  assert.equal(
+    (await call(url, '/v1/topics/restored', json('PUT', { config: { origin: 'a backup' } }))).status,
+    201,
+  )
   const records = Array.from({ length: 120 }, (_, at) => ({ partition: 0, text: `order ${at}` }))
   for (const topic of ['orders', 'carts'])
     assert.equal((await call(url, `/v1/topics/${topic}/batches`, json('POST', { records }))).status, 201)

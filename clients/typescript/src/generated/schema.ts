@@ -408,6 +408,50 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/partitions/{partition}/copy/bounds": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show which offsets a backup of a partition must cover
+         * @description Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+         */
+        get: operations["getCopyBounds"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/partitions/{partition}/copy": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read records in their stored form, for a backup
+         * @description Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+         */
+        get: operations["readCopy"];
+        put?: never;
+        /**
+         * Restore records with their offsets and times
+         * @description Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
+         */
+        post: operations["appendCopy"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/groups/{group}/next": {
         parameters: {
             query?: never;
@@ -661,6 +705,46 @@ export interface paths {
          */
         get: operations["listGroupErrors"];
         put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/copy/groups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read the consumer groups of a topic, for a backup
+         * @description Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+         */
+        get: operations["listGroupCopies"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/copy/groups/{group}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Restore a consumer group
+         * @description Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+         */
+        put: operations["restoreGroup"];
         post?: never;
         delete?: never;
         options?: never;
@@ -1296,6 +1380,30 @@ export interface paths {
         patch: operations["alterKey"];
         trace?: never;
     };
+    "/v1/copy/keys": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read the keys with their hashes, for a backup
+         * @description Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+         */
+        get: operations["listKeyCopies"];
+        put?: never;
+        /**
+         * Restore keys, so that their secrets work again
+         * @description Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+         */
+        post: operations["restoreKeys"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/issuers/{issuer}": {
         parameters: {
             query?: never;
@@ -1473,7 +1581,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -3052,6 +3160,8 @@ export interface components {
             kafkaSettings: string | null;
             /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
             transactions: boolean;
+            /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
+            origin: string | null;
             /** @description A closed topic takes no more records. */
             closed: boolean;
         };
@@ -3258,6 +3368,8 @@ export interface components {
             kafkaSettings?: string | null;
             /** @description Whether transactions may write to the topic. An open one delays all readers of its partitions. */
             transactions?: boolean;
+            /** @description What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none. */
+            origin?: string | null;
             /** @description A closed topic takes no more records. */
             closed?: boolean;
         };
@@ -3651,6 +3763,37 @@ export interface components {
              * @description The first offset to keep. At most the high watermark.
              */
             beforeOffset: number;
+        };
+        CopyBounds: {
+            /**
+             * Format: int64
+             * @description The first offset that can be read.
+             */
+            logStart: number;
+            /**
+             * Format: int64
+             * @description The high watermark.
+             */
+            end: number;
+            /**
+             * Format: int64
+             * @description Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
+             */
+            rewrite: number;
+        };
+        CopyReceipt: {
+            /**
+             * Format: int64
+             * @description The end of the partition.
+             */
+            nextOffset: number;
+            /**
+             * Format: int64
+             * @description The records of the body that the partition has now, including those that it already had.
+             */
+            recordCount: number;
+            /** @description A record has reached `before`. Send no further segments. */
+            isCut: boolean;
         };
         Fetched: {
             /** @description An opaque token for records that were leased together. At most 200 characters. */
@@ -4464,6 +4607,40 @@ export interface components {
              */
             all?: "replay" | "dismiss";
         };
+        GroupCopyList: {
+            items: components["schemas"]["GroupCopy"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        GroupCopy: {
+            /**
+             * @description The name in the source. A restore takes the one in its path.
+             * @example mailer
+             */
+            name?: string;
+            mode: components["schemas"]["GroupMode"];
+            selection?: components["schemas"]["Selection"];
+            config?: components["schemas"]["GroupConfigChange"];
+            /** @description Whether the group is paused. */
+            paused?: boolean;
+            /** @description Where the group continues. Other partitions begin at offset 0. */
+            positions: {
+                /**
+                 * Format: int64
+                 * @description The partition number, starting at 0.
+                 */
+                partition: number;
+                /**
+                 * Format: int64
+                 * @description The offset at which the group continues.
+                 */
+                nextOffset: number;
+            }[];
+            /** @description A Kafka consumer has created the group. */
+            createdByKafka?: boolean;
+            /** @description Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets. */
+            progress?: string;
+        };
         Cluster: {
             /** @description The cluster’s id. */
             id: string;
@@ -5263,6 +5440,61 @@ export interface components {
              */
             partitions?: number | null;
         };
+        KeyCopyList: {
+            items: components["schemas"]["KeyCopy"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        KeyCopy: {
+            /**
+             * @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+             * @example KijqdREQEUr1
+             */
+            id: string;
+            /** @description A label for people. It need not be unique. */
+            name: string;
+            /**
+             * @description What the key allows.
+             * @example [
+             *       "read:orders-*"
+             *     ]
+             */
+            grants: string[];
+            limits: components["schemas"]["Limits"];
+            /**
+             * Format: date-time
+             * @description When the key was created.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            createdAt?: string;
+            /**
+             * Format: date-time
+             * @description When the key expires.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            expiresAt?: string;
+            /** @description The SHA-256 of the secret. Only `anonymous` has none. */
+            hash?: string;
+            /** @description The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients. */
+            scram?: {
+                /** @description For SCRAM-SHA-256. */
+                sha256: string;
+                /** @description For SCRAM-SHA-512. */
+                sha512: string;
+            };
+        };
+        RestoredKeys: {
+            /** @description The ids of the keys that work again from now on. */
+            restored: string[];
+            /** @description The ids that the cluster already had. These keys are unchanged. */
+            existing: string[];
+            /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
+            brokersBehind: string[];
+        };
+        KeyCopies: {
+            /** @description The keys. */
+            items: components["schemas"]["KeyCopy"][];
+        };
         ChangedIssuer: {
             /**
              * @description Your name for the issuer.
@@ -5437,14 +5669,14 @@ export interface components {
         /**
          * @description An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
          *
-         *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
+         *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
          *     - 401: `unauthenticated`, `token-expired`
          *     - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
          *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
-         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
+         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `topic-read-only`, `topic-not-restoring`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `key-index-required`, `key-misplaced`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`, `transaction-ended`, `transactions-disabled`, `delivery-lost`
          *     - 422: `search-too-long`, `key-required`, `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
          *     - 410: `offset-trimmed`, `topic-deleted`
          *     - 412: `offset-mismatch`, `key-changed`, `etag-mismatch`
@@ -5475,16 +5707,16 @@ export interface components {
         "group-path": string;
         /** @description `true` returns 307 if one other broker leads all partitions of the request. */
         "redirect-query": "true" | "false";
+        /** @description The partition number, starting at 0. */
+        "partition-path": number;
+        /** @description The `nextPageToken` of the previous page. */
+        "pageToken-query": string;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
         "read-after-header": string;
-        /** @description The partition number, starting at 0. */
-        "partition-path": number;
         /** @description The maximum number of items. */
         "limit-query": number;
-        /** @description The `nextPageToken` of the previous page. */
-        "pageToken-query": string;
         /** @description The id of a broker. */
         "broker-path": string;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
@@ -6866,6 +7098,101 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    getCopyBounds: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The bounds. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CopyBounds"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    readCopy: {
+        parameters: {
+            query?: {
+                /** @description The first offset. Default: the start of the log. */
+                from?: number;
+                /** @description The end (exclusive). Default: the high watermark. */
+                until?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The segments. */
+            200: {
+                headers: {
+                    /** @description The offset at which the next read begins. */
+                    "Copy-Next": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/vnd.synod.copy": string;
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    appendCopy: {
+        parameters: {
+            query?: {
+                /** @description The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end. */
+                start?: number;
+                /** @description The restore ends at the first record that was appended at or after this time. */
+                before?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The partition number, starting at 0. */
+                partition: components["parameters"]["partition-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /** @example  */
+                "application/vnd.synod.copy": string;
+            };
+        };
+        responses: {
+            /** @description A majority of the replicas has the records. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CopyReceipt"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     fetchNext: {
         parameters: {
             query?: {
@@ -7512,6 +7839,77 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["GroupErrorList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listGroupCopies: {
+        parameters: {
+            query?: {
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of groups. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupCopyList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    restoreGroup: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a consumer group, with at most 255 bytes. */
+                group: components["parameters"]["group-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "mode": "queue",
+                 *       "config": {
+                 *         "leaseMs": 60000
+                 *       },
+                 *       "positions": [
+                 *         {
+                 *           "partition": 0,
+                 *           "nextOffset": 17
+                 *         }
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["GroupCopy"];
+            };
+        };
+        responses: {
+            /** @description Restored. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupInfo"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -8512,6 +8910,70 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ChangedKey"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listKeyCopies: {
+        parameters: {
+            query?: {
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of keys. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["KeyCopyList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    restoreKeys: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "items": [
+                 *         {
+                 *           "id": "KijqdREQEUr1",
+                 *           "name": "shop",
+                 *           "grants": [
+                 *             "produce:orders"
+                 *           ],
+                 *           "limits": {},
+                 *           "hash": "n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg"
+                 *         }
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["KeyCopies"];
+            };
+        };
+        responses: {
+            /** @description Restored. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RestoredKeys"];
                 };
             };
             default: components["responses"]["Problem"];

@@ -58,14 +58,14 @@ export type Endpoint = HonoEndpoint | DirectEndpoint
 export function endpoint<R extends Route>({
   handle,
   ...definition
-}: Omit<Definition, 'route' | 'body'> & {
+}: Omit<Definition, 'route'> & {
   readonly route: R
   readonly handle: RouteHandler<R, { Bindings: Exchange }>
 }): Endpoint {
   const hasJsonBody = Object.keys(definition.route.request?.body?.content ?? {}).some((type) =>
     JSON_TYPES.includes(type),
   )
-  return { ...definition, body: hasJsonBody ? 'admin' : undefined, handler: handle as Handler }
+  return { body: hasJsonBody ? 'admin' : undefined, ...definition, handler: handle as Handler }
 }
 
 /** Like `endpoint`, for the requests that dispatch.ts lets bypass the app. The handler writes its own response. */

@@ -9,6 +9,9 @@ import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
 import { BROKER_ENDPOINTS } from './brokers.ts'
 import { CLUSTER_ENDPOINTS } from './cluster.ts'
 import { CONSOLE_ENDPOINTS } from './console.ts'
+import { GROUP_COPY_ENDPOINTS } from './copies/groups.ts'
+import { KEY_COPY_ENDPOINTS } from './copies/keys.ts'
+import { RECORD_COPY_ENDPOINTS } from './copies/records.ts'
 import { CREDENTIAL_ENDPOINTS } from './credentials.ts'
 import { GROUP_RECORD_ENDPOINTS } from './groups/records.ts'
 import { GROUP_STATUS_ENDPOINTS } from './groups/status.ts'
@@ -45,10 +48,12 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...STREAM_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
+  ...RECORD_COPY_ENDPOINTS,
   ...WORKER_ENDPOINTS,
   ...GROUP_STATUS_ENDPOINTS,
   ...GROUP_ENDPOINTS,
   ...GROUP_RECORD_ENDPOINTS,
+  ...GROUP_COPY_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   ...BROKER_ENDPOINTS,
   ...PROBE_ENDPOINTS,
@@ -56,6 +61,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...OPERATION_ENDPOINTS,
   ...CREDENTIAL_ENDPOINTS,
   ...KEY_ENDPOINTS,
+  ...KEY_COPY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
   endpoint({
     route: {

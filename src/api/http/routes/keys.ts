@@ -50,7 +50,7 @@ const keyParams = z.object({ key: keyId })
 const name = z.string().regex(KEY_NAME).describe('A label for people. It need not be unique.')
 const grants = grantsSchema('What the key allows.')
 
-const keySchema = z
+export const keySchema = z
   .object({
     id: keyId,
     name,
@@ -231,7 +231,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-function keyJson({ id, name, grants, limits, createdAtMs, expiresAtMs }: Key) {
+export function keyJson({ id, name, grants, limits, createdAtMs, expiresAtMs }: Key) {
   const createdAt = id === ANONYMOUS ? undefined : timeText(createdAtMs)
   const expiresAt = expiresAtMs === undefined ? undefined : timeText(expiresAtMs)
   return { id, name, grants: [...grants], limits, createdAt, expiresAt }

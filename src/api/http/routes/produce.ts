@@ -80,6 +80,7 @@ export const APPEND_CODES = [
   'sequence-gap',
   'key-required',
   'topic-closed',
+  'topic-read-only',
   'offset-mismatch',
   'key-misplaced',
   'record-too-large',

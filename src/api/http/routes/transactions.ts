@@ -105,6 +105,7 @@ export const TRANSACTION_ENDPOINT: Endpoint = produceEndpoint({
       'key-misplaced',
       'record-too-large',
       'topic-closed',
+      'topic-read-only',
       'topic-full',
       'disk-full',
       'not-enough-in-sync',

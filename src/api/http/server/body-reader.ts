@@ -3,12 +3,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../base/errors.ts'
 import type { Claim, Pool } from '../../../base/pools/pool.ts'
 import type { Meter } from '../../../services/access/limits/meter.ts'
+import { COPY_BYTES_MAX } from '../../../services/log/port/copy.ts'
 import { ClientGone } from '../../service/caller.ts'
 import type { GatewayOptions } from '../options.ts'
 import { hasBody } from './request.ts'
 
 /** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
-export type BodyKind = 'record' | 'batch' | 'admin'
+export type BodyKind = 'record' | 'batch' | 'copy' | 'admin'
 
 export interface Body {
   readonly bytes: Buffer
@@ -153,7 +154,7 @@ export class BodyReader {
 
   #sizeError(kind: BodyKind, byteCount: number): SynodError | undefined {
     const { recordBytesMax, requestBytesMax, adminBytesMax } = this.#options
-    const bodyBytesMax = kind === 'admin' ? adminBytesMax : requestBytesMax
+    const bodyBytesMax = kind === 'admin' ? adminBytesMax : kind === 'copy' ? COPY_BYTES_MAX : requestBytesMax
     const bytesMax = kind === 'record' ? Math.min(recordBytesMax, bodyBytesMax) : bodyBytesMax
     if (byteCount <= bytesMax) return undefined
     const code = kind === 'record' ? 'record-too-large' : 'batch-too-large'

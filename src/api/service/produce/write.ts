@@ -61,6 +61,16 @@ export class AdmittedWrite {
   }
 }
 
+/** Counts a write of another kind than a produce against the same limit. Errors: 'overloaded', and those of `write`. */
+export async function whileWriting<Result>(
+  { service, meter }: Caller,
+  byteCount: number,
+  write: () => Promise<Result>,
+): Promise<Result> {
+  const leave = service.admission.enter(meter.writer, byteCount)
+  return write().finally(leave)
+}
+
 /**
  * One request to store records. Create it before the records are parsed, because under overload rejecting must be much cheaper
  * than storing. Then find its topic, `planAppend`, and `append`. Always call `end`.

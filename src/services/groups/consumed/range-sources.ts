@@ -18,7 +18,7 @@ export interface ReplicaRange {
   readonly isPartial?: boolean | undefined
   /** See `Partition.compactionSlot`. A broker of feature level 2 sends none. */
   readonly compactionSlot?: number | undefined
-  /** See `Partition.transactionGapsBelow`. */
+  /** See `Partition.gapsBelow`. */
   readonly gapsBelow?: number | undefined
 }
 
@@ -116,14 +116,7 @@ export class RangeSources {
     return known.map(([log]) => {
       const local = this.local(log)
       if (local === undefined) return null
-      const {
-        logStart: start,
-        highWatermark: end,
-        isCurrent,
-        replica,
-        compactionSlot,
-        transactionGapsBelow: gapsBelow,
-      } = local
+      const { logStart: start, highWatermark: end, isCurrent, replica, compactionSlot, gapsBelow } = local
       return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent, compactionSlot, gapsBelow }
     })
   }

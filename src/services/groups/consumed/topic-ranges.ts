@@ -33,7 +33,7 @@ export class TopicRanges {
   readonly #reported: (ReplicaRange | undefined)[] = []
   readonly #compactions = new Map<number, Compaction>()
   /** By partition. A transaction leaves its gaps before the end passes them, so no record that a group has seen vanishes. */
-  readonly #transactionGaps: number[] = []
+  readonly #appendedGaps: number[] = []
   readonly #listeners = new Set<() => void>()
   readonly #watches = new Map<AbortController, Placements>()
   readonly #pauses = new Waiters<void>()
@@ -66,7 +66,7 @@ export class TopicRanges {
 
   /** From this offset on, the known part of the log has no gaps. */
   gapsBelow(partition: number): number {
-    return Math.max(this.#compactions.get(partition)?.gapsBelow ?? 0, this.#transactionGaps[partition] ?? 0)
+    return Math.max(this.#compactions.get(partition)?.gapsBelow ?? 0, this.#appendedGaps[partition] ?? 0)
   }
 
   /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
@@ -111,9 +111,9 @@ export class TopicRanges {
       this.#compactions.set(partition, { slots, gapsBelow: end })
       this.hasGaps = true
     }
-    const gapsBelow = Math.max(local?.transactionGapsBelow ?? 0, reported?.gapsBelow ?? 0)
-    if (gapsBelow > (this.#transactionGaps[partition] ?? 0)) {
-      this.#transactionGaps[partition] = gapsBelow
+    const gapsBelow = Math.max(local?.gapsBelow ?? 0, reported?.gapsBelow ?? 0)
+    if (gapsBelow > (this.#appendedGaps[partition] ?? 0)) {
+      this.#appendedGaps[partition] = gapsBelow
       this.hasGaps = true
     }
     return { partition, start, end }

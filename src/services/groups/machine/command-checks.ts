@@ -104,6 +104,7 @@ export const COMMAND_SHAPES: {
     config: object({}),
     partitions: partitionCount,
     starts: list(object(POSITION)),
+    restored: optional(object({ paused: oneOf(true, false), progress: optional(text(Infinity)) })),
   },
   alter: {
     request,

@@ -52,6 +52,8 @@ export interface CreateCommand {
   readonly partitions: number
   /** Other partitions start at 0. */
   readonly starts: readonly GroupPosition[]
+  /** For a group from a backup. Feature level 3. */
+  readonly restored?: { readonly paused: boolean; readonly progress?: string | undefined } | undefined
 }
 
 export interface AlterCommand extends ToGroup<'alter'>, GroupChange {

@@ -10,6 +10,7 @@ import type {
   ShardRefusal,
   ResultOf,
 } from './commands.ts'
+import { decodeProgress, restoreProgress } from './copies/progress.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
@@ -43,7 +44,7 @@ export class ConsumerGroupAdmin {
 
   create(command: CreateCommand): ResultOf<'create'> {
     const state = this.#state
-    const { request, topicId, name, mode = 'ordered', partitions, starts } = command
+    const { request, topicId, name, mode = 'ordered', partitions, starts, restored } = command
     const known = state.topics.get(topicId)?.get(name)
     if (known !== undefined) return { group: groupInfo(known), created: known.createRequest === request }
     if (state.tombstones.includes(request))
@@ -52,6 +53,8 @@ export class ConsumerGroupAdmin {
     const refusal =
       checkConfig(mode, config) ?? checkPositions(starts, partitions) ?? this.#checkLimits(command)
     if (refusal !== undefined) return refusal
+    const progress = restored?.progress === undefined ? undefined : decodeProgress(state, restored.progress)
+    if (progress !== undefined && 'error' in progress) return progress
 
     const id = ++state.serial
     const group = newGroup({
@@ -67,6 +70,8 @@ export class ConsumerGroupAdmin {
     state.addGroup(group)
     state.addPartitions(group, partitions)
     for (const { partition, nextOffset } of starts) group.partitions[partition]!.next = nextOffset
+    group.paused = restored?.paused ?? false
+    if (progress !== undefined) restoreProgress(state, group, progress)
     return { group: groupInfo(group), created: true }
   }
 

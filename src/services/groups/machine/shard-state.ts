@@ -237,8 +237,13 @@ export class ShardState {
 
   /** How many more records the group may open. */
   room({ open, config }: ConsumerGroup): number {
+    return Math.max(0, Math.min(config.openMax - open, this.shareOf(open)))
+  }
+
+  /** How many more records the shard allows a group that has `open` ones. */
+  shareOf(open: number): number {
     const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
-    return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
+    return Math.min(share, GROUP_LIMITS.openPerShard - this.totals.open)
   }
 
   /** Whether the shard's limit leaves the group less room than its own `openMax` does. */

@@ -51,6 +51,13 @@ export interface ConsumerGroups {
     },
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
   find(group: GroupRef): Promise<GroupInfo | undefined>
+  /** The group at one moment, for a backup. Error: 'upgrade-unfinished'. */
+  copyOf(group: GroupRef): Promise<GroupCopy>
+  /**
+   * Replaces the group. A position beyond the end of its partition moves back to it.
+   * Errors: 'topic-not-restoring', 'partition-not-found', 'invalid-field', and those of `create`.
+   */
+  restore(group: GroupRef, copy: GroupCopy): Promise<GroupInfo>
   describe(group: GroupRef): Promise<GroupStatus>
   /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
@@ -88,6 +95,17 @@ export interface ConsumerGroups {
    * so it did not crash. Errors: 'too-many-members', 'group-config-differs'.
    */
   join(group: GroupRef, member: string, listener: MemberListener, isResumed?: boolean): Promise<GroupMember>
+}
+
+export interface GroupCopy {
+  readonly mode: GroupMode
+  readonly selection?: Selection | undefined
+  readonly config: Partial<GroupConfig>
+  readonly paused: boolean
+  readonly positions: readonly GroupPosition[]
+  readonly createdByKafka: boolean
+  /** Opaque: the unfinished and parked records below the positions, their attempts, and what Kafka's consumers have stored. */
+  readonly progress?: string | undefined
 }
 
 export interface GroupQuery {

@@ -8,6 +8,8 @@ import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { committedBatch } from '../records/committed-batch.ts'
 import { isOversized, splitBatch } from '../records/batch-parts.ts'
+import { isCompactionStep, restoredSegmentOf } from '../records/compaction-steps.ts'
+import { batchesOfSegment } from '../records/segments.ts'
 import { takeUpTo } from './offsets.ts'
 import { PageCache } from './page-cache.ts'
 import { Tail, TailCache } from './tail-cache.ts'
@@ -143,7 +145,7 @@ export class ReplicaBatches {
 
   /** Call this for each entry that took offsets, in the order of the log. */
   add(entry: Entry, baseOffset: number): void {
-    if (isOversized(entry.body)) {
+    if (hasParts(entry.body)) {
       for (const part of partsOf(entry, baseOffset)) this.#cache.add(this.#tail, part)
       return
     }
@@ -255,11 +257,18 @@ export class ReplicaBatches {
     const locations: BatchLocation[] = []
     const unindexed =
       this.#tail.from(Math.max(indexed, this.#tail.oldest?.baseOffset ?? 0), Infinity, Infinity) ?? []
-    for (const { slot: at, baseOffset, recordCount, appendedAtMs } of unindexed) {
+    for (const batch of unindexed) {
+      const { slot: at, baseOffset } = batch
+      const recordCount = batch.endOffset - baseOffset
+      const appendedAtMs = batch.appendedAtMsOf(batch.recordCount - 1)
       const last = locations.at(-1)
       // The parts of a batch have one location.
       if (last !== undefined && last.slot === at)
-        locations[locations.length - 1] = { ...last, recordCount: last.recordCount + recordCount }
+        locations[locations.length - 1] = {
+          ...last,
+          recordCount: last.recordCount + recordCount,
+          appendedAtMs: Math.max(last.appendedAtMs, appendedAtMs),
+        }
       else locations.push({ slot: slot(at!), baseOffset, recordCount, appendedAtMs })
     }
     return locations.filter(({ baseOffset, recordCount }) => baseOffset + recordCount > offset)
@@ -304,7 +313,7 @@ export class ReplicaBatches {
       // A slot without a location added no records.
       const baseOffset = offsets.get(entry.slot)
       if (baseOffset === undefined) continue
-      if (isOversized(entry.body))
+      if (hasParts(entry.body))
         batches.push(...partsOf(entry, baseOffset).filter(({ endOffset }) => endOffset > offset))
       else batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
     }
@@ -327,7 +336,15 @@ function batchOf(entry: Entry, body: Uint8Array, baseOffset: number): CommittedB
   return committedBatch(body, baseOffset, { slot: entry.slot, ballot: formatBallot(entry.origin) })
 }
 
+/** For an entry that took offsets. */
+function hasParts(body: Uint8Array): boolean {
+  return isOversized(body) || isCompactionStep(body)
+}
+
 function partsOf(entry: Entry, baseOffset: number): CommittedBatch[] {
+  const segment = restoredSegmentOf(entry.body)
+  if (segment !== undefined)
+    return batchesOfSegment(segment, { slot: entry.slot, ballot: formatBallot(entry.origin) })
   const parts: CommittedBatch[] = []
   for (const body of splitBatch(entry.body))
     parts.push(batchOf(entry, body, parts.at(-1)?.endOffset ?? baseOffset))

@@ -22,6 +22,7 @@ import { isOversized, splitBatch } from '../records/batch-parts.ts'
 import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
+import { batchesOfSegment, offeredSegment } from '../records/segments.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
 import { LatestOffsets } from './latest-offsets.ts'
@@ -330,6 +331,10 @@ function batchesIn(entry: Entry): readonly Uint8Array[] {
   if (entry.kind !== ENTRY_KIND.DATA) return []
   if (isCompactionStep(entry.body)) {
     const step = decodeStep(entry.body)
+    if (step.kind === 'restore')
+      return offeredSegment(step.segment) === undefined
+        ? []
+        : batchesOfSegment(step.segment, {}).map(batchBody)
     return step.kind === 'copy' ? [step.batch] : []
   }
   if (batchOf(entry) === undefined) return []

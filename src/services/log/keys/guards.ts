@@ -3,7 +3,7 @@ import type { Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import { REFUSALS, type Waiting } from '../../../replication/replica/proposals.ts'
-import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import { decodeStep, isCompactionStep, restoredSegmentOf } from '../records/compaction-steps.ts'
 import type { AppliedBatch } from '../records/record-machine.ts'
 import { eachKey, keyText } from './batch-keys.ts'
 
@@ -54,7 +54,7 @@ export class ConditionGuards {
 
   applied(entry: Entry, result: AppliedBatch): void {
     if (this.#byBody.size === 0) return
-    if (result.kind === 'control' && mayRemoveValues(entry)) this.outdateAll()
+    if (result.kind === 'restored' || (result.kind === 'control' && mayRemoveValues(entry))) this.outdateAll()
     else if (result.kind === 'appended')
       for (const key of this.#keysOf(entry.body))
         for (const guard of this.#byKey.get(key) ?? []) guard.isOutdated = true
@@ -75,7 +75,10 @@ export class ConditionGuards {
    */
   admit(queue: Queue, undecided: () => readonly Entry[] | undefined): Queue {
     if (this.#byBody.size === 0 || !queue.some(({ body }) => this.#byBody.has(body))) return queue
-    const entries = undecided()
+    // The last segment of a restore may still be on its way, with any keys.
+    const isRestored = ({ body }: Pick<Entry, 'body'>) => restoredSegmentOf(body) !== undefined
+    const known = undecided()
+    const entries = known?.some(isRestored) === true || queue.some(isRestored) ? undefined : known
     const touched = new Set<string>()
     const note = ({ kind, body }: Pick<Entry, 'kind' | 'body'>) => {
       if (kind !== ENTRY_KIND.DATA || isCompactionStep(body)) return

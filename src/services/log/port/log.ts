@@ -13,7 +13,7 @@ export interface Log {
    * Stores all records atomically, and resolves when a majority has them on disk.
    * Errors after which nothing is stored: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded', 'draining',
    * 'producer-fenced', 'sequence-gap' {expectedSeq}, 'idempotency-key-reused', 'offset-mismatch' {highWatermark},
-   * 'topic-closed', 'topic-deleted'. A Kafka producer that is unknown gets 'sequence-gap' without `expectedSeq`.
+   * 'topic-closed', 'topic-read-only', 'topic-deleted'. A Kafka producer that is unknown gets 'sequence-gap' without `expectedSeq`.
    * After 'outcome-unknown' the records may be stored.
    */
   append(request: AppendRequest): Promise<AppendReceipt>
@@ -190,8 +190,17 @@ export type LogPosition =
 
 export const NO_RECORD = -1
 
-/** Errors: 'topic-closed', 'transactions-disabled'. */
+/** Errors: 'topic-read-only', 'topic-closed', 'transactions-disabled'. */
 export function requireWritableTopic(topic: Topic, isTransactional: boolean): void {
+  if (topic.config.origin !== null) {
+    throw new SynodError(
+      'topic-read-only',
+      `Topic '${topic.name}' is being restored from ${topic.config.origin}, and accepts no other records.`,
+      {
+        hint: `Wait for the restore, or resume it. To keep the topic as it is: PATCH /v1/topics/${topic.name} {"config":{"origin":null}}.`,
+      },
+    )
+  }
   if (topic.config.closed) {
     throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
       hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,

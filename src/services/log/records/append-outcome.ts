@@ -69,6 +69,7 @@ export function outcomeOf(result: AppliedBatch, leader: BrokerId): AppendReceipt
     case 'too-many-transactions':
       throw participationError(result.kind)
     case 'marked':
+    case 'restored':
     case 'control':
       throw new SynodError('internal', 'The batch could not be read back.')
   }

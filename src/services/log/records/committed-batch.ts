@@ -6,6 +6,7 @@ import {
   appendedAtOf,
   BATCH_FIXED_BYTES,
   eachRecord,
+  encodeMarker,
   peekBatch,
   recordCountOf,
   RECORDS_PER_BATCH_MAX,
@@ -97,6 +98,30 @@ class SparseBatch extends DenseBatch {
   override appendedAtMsOf(index: number): number {
     return readUint53(this.body, BATCH_FIXED_BYTES + index * SPARSE_ROW_BYTES + 8)
   }
+}
+
+/** A range of offsets without records. It has the body of a marker, so no reader gets it. */
+class GapBatch extends DenseBatch {
+  static readonly #body = encodeMarker({ producerId: 0, serial: 0, isCommit: false, takesOffset: true })
+  readonly #endOffset: number
+
+  constructor(from: number, next: number, place: LogPlace) {
+    super(GapBatch.#body, from, place)
+    this.#endOffset = next
+  }
+
+  override get endOffset(): number {
+    return this.#endOffset
+  }
+
+  override indexAt(_offset: number): number {
+    return 0
+  }
+}
+
+/** Fills the caches from offset `from` up to `next`, where a restore has left a gap. */
+export function gapBatch(from: number, next: number, place: LogPlace): CommittedBatch {
+  return new GapBatch(from, next, place)
 }
 
 /**

@@ -33,6 +33,8 @@ interface StepFields {
   readonly free: { readonly throughSlot: number }
   /** Trims inside a batch, where no log can begin. It belongs to no round. */
   readonly hide: { readonly beforeOffset: number }
+  /** Appends records with given offsets and times (../copies/DESIGN.md). It belongs to no round, and is the only step that takes offsets. */
+  readonly restore: { readonly segment: Uint8Array }
 }
 
 export type CompactionStep = {
@@ -42,7 +44,7 @@ export type CompactionStep = {
 /** The first byte of a step's DATA entry. A batch begins with its version instead. */
 const TAG = 0xc0
 /** The second byte is the index in this list. It is stored: only add to its end. */
-const KINDS = ['begin', 'copy', 'activate', 'free', 'hide'] as const
+const KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
   begin: struct<object>({}),
@@ -50,10 +52,16 @@ const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> }
   activate: struct({ round: u64, batchCount: u32, ...PROGRESS_FIELDS }),
   free: struct({ throughSlot: u64 }),
   hide: struct({ beforeOffset: u64 }),
+  restore: struct({ segment: remainingBytes }),
 }
 
 export function isCompactionStep(body: Uint8Array): boolean {
   return body[0] === TAG
+}
+
+/** The segment of a `restore` step, or undefined for any other body. */
+export function restoredSegmentOf(body: Uint8Array): Uint8Array | undefined {
+  return body[0] === TAG && KINDS[body[1]!] === 'restore' ? body.subarray(HEAD_BYTES) : undefined
 }
 
 export function encodeStep(step: CompactionStep): Buffer {

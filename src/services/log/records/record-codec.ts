@@ -341,6 +341,11 @@ export function timestampOfRecord(record: Buffer): number | undefined {
   return record[0]! & HAS_TIMESTAMP ? readInt53(record, 1) : undefined
 }
 
+/** False if each reader finds the form of the encoded record. */
+export function hasStatedForm(record: Buffer): boolean {
+  return (record[0]! & FORM_UNKNOWN) === 0
+}
+
 export function isTombstoneRecord(record: Buffer): boolean {
   return (record[0]! & FORM_MASK) === TOMBSTONE
 }

@@ -22,16 +22,18 @@ import { PartitionTransactions } from './partition-transactions.ts'
 import { isMarker } from './record-batch.ts'
 import { RisingOffset } from './rising-offset.ts'
 import { Rounds } from './rounds.ts'
+import { offeredSegment } from './segments.ts'
 import { Stretches } from './stretches.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
-/** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
+/** The result of applying an entry. Only 'appended' and 'restored' add records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =
   | ({ readonly kind: 'appended' } & BatchLocation)
   | Exclude<DuplicateVerdict, { readonly kind: 'append' }>
   | { readonly kind: WriteRefusal }
   /** A marker. `baseOffset` is the offset that it took, if any. */
   | { readonly kind: 'marked'; readonly baseOffset: number | undefined }
+  | { readonly kind: 'restored'; readonly baseOffset: number }
   | { readonly kind: 'control' }
 
 const CONTROL: AppliedBatch = { kind: 'control' }
@@ -53,6 +55,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   #lastAppendedAtMs = 0
   readonly #shownFrom = new RisingOffset(3)
   readonly #hiddenBelow = new RisingOffset(7)
+  readonly #restoredBelow = new RisingOffset(13)
+  readonly #restoredGapsBelow = new RisingOffset(14)
   #location: BatchLocation | undefined
   #hasChanges = false
 
@@ -93,6 +97,16 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   /** Like `shownFrom`, for a trim inside a batch. These records stay on disk as long as the rest of their batch. */
   get hiddenBelow(): number {
     return this.#hiddenBelow.value
+  }
+
+  /** Below this offset, the records of one entry may have different times. */
+  get restoredBelow(): number {
+    return this.#restoredBelow.value
+  }
+
+  /** From this offset on, neither transactions nor a restore have left gaps. */
+  get gapsBelow(): number {
+    return Math.max(this.transactions.gapsBelow, this.#restoredGapsBelow.value)
   }
 
   get producerCount(): number {
@@ -146,12 +160,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     const batch = batchOf(entry)
     if (batch === undefined) return CONTROL
     const beforeMs = this.#lastAppendedAtMs
-    const appendedAtMs = nextAppendTime(beforeMs, batch.appendedAtMs)
-    if (appendedAtMs < this.#lastAppendedAtMs) {
-      this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs: appendedAtMs })
-      this.#hasChanges = true
-    }
-    this.#lastAppendedAtMs = appendedAtMs
+    const appendedAtMs = this.#advanceTime(batch.appendedAtMs)
     if (this.#keys.size > 0) {
       this.#keys.forgetAged(appendedAtMs)
       this.#hasChanges = true
@@ -181,6 +190,34 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
   }
 
+  #advanceTime(clockMs: number): number {
+    const appendedAtMs = nextAppendTime(this.#lastAppendedAtMs, clockMs)
+    if (appendedAtMs < this.#lastAppendedAtMs) {
+      this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs: appendedAtMs })
+      this.#hasChanges = true
+    }
+    return (this.#lastAppendedAtMs = appendedAtMs)
+  }
+
+  /** The location covers the segment's whole range, and has the time of its latest record. */
+  #applySegment(stored: Uint8Array, slot: Slot): AppliedBatch {
+    const segment = offeredSegment(stored)
+    if (segment === undefined) return CONTROL
+    const { from, next, stamps } = segment
+    if (from !== this.#nextOffset) return { kind: 'offset-mismatch', highWatermark: this.#nextOffset }
+    const beforeMs = this.#lastAppendedAtMs
+    const appendedAtMs = this.#advanceTime(segment.lastMs ?? beforeMs)
+    this.#nextOffset = next
+    this.#location = { slot, baseOffset: from, recordCount: next - from, appendedAtMs }
+    this.#restoredBelow.raise(next)
+    if (segment.recordCount < next - from) this.#restoredGapsBelow.raise(next)
+    if (stamps !== undefined)
+      this.stretches.add({ from, end: next, bytes: stored.length, ...stamps }, beforeMs)
+    else if (segment.recordCount === 0) this.stretches.passOver(from, next)
+    this.#hasChanges = true
+    return { kind: 'restored', baseOffset: from }
+  }
+
   #applyMarker(marker: Marker, slot: Slot): AppliedBatch {
     const baseOffset = this.#nextOffset
     this.#hasChanges = true
@@ -193,6 +230,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
   #applyStep({ slot, body }: Entry): AppliedBatch {
     const step = decodeStep(body)
+    if (step.kind === 'restore') return this.#applySegment(step.segment, slot)
     if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
     else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
     if (step.kind === 'activate') this.transactions.forgetBelow(this.rounds.state.active.below)
@@ -256,6 +294,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       ...this.#hiddenBelow.takeRows(),
       ...this.transactions.takeRows(),
       ...this.stretches.takeRows(),
+      ...this.#restoredBelow.takeRows(),
+      ...this.#restoredGapsBelow.takeRows(),
     ]
   }
 
@@ -269,6 +309,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       this.#hiddenBelow.allRows(),
       ...this.transactions.allRows(),
       this.stretches.allRows(),
+      this.#restoredBelow.allRows(),
+      this.#restoredGapsBelow.allRows(),
     )
   }
 
@@ -278,8 +320,8 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#keys.restore(rows)
     this.timeSteps.restore(rows)
     this.rounds.restore(rows)
-    for (const part of [this.#shownFrom, this.#hiddenBelow, this.transactions, this.stretches])
-      part.restore(rows)
+    const offsets = [this.#shownFrom, this.#hiddenBelow, this.#restoredBelow, this.#restoredGapsBelow]
+    for (const part of [...offsets, this.transactions, this.stretches]) part.restore(rows)
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset
     this.#lastAppendedAtMs = applied.lastAppendedAtMs

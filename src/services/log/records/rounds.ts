@@ -112,7 +112,7 @@ export class Rounds {
   }
 
   /** `at` is the step's slot, and the end of the log there. */
-  apply(step: Exclude<CompactionStep, { kind: 'hide' }>, at: RoundStart): void {
+  apply(step: Exclude<CompactionStep, { kind: 'hide' | 'restore' }>, at: RoundStart): void {
     const state = this.#state
     switch (step.kind) {
       case 'begin':

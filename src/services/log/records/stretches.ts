@@ -66,10 +66,10 @@ export class Stretches {
     this.#push(batch)
   }
 
-  /** A marker has no timestamp. As part of the next `add`, it would count as a record that has its append time. */
-  passOver(offset: number): void {
+  /** A marker or a gap has no timestamp. As part of the next `add`, it would count as a record that has its append time. */
+  passOver(offset: number, end = offset + 1): void {
     const last = this.#list.at(-1)
-    if (last?.end === offset) this.#put(this.#list.length - 1, { ...last, end: offset + 1 })
+    if (last?.end === offset) this.#put(this.#list.length - 1, { ...last, end })
   }
 
   /** The last stretch stays, because it says where the records without timestamps begin. */

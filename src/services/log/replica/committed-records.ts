@@ -15,7 +15,7 @@ import type { ReadBounds, ReadResult } from '../port/log.ts'
 import type { CommittedBatch } from '../port/record.ts'
 import { batchBody, committedBatch } from '../records/committed-batch.ts'
 import { decodeStep, isCompactionStep } from '../records/compaction-steps.ts'
-import { isMarker, transactionOf } from '../records/record-batch.ts'
+import { isMarker, RECORDS_PER_BATCH_MAX, transactionOf } from '../records/record-batch.ts'
 import type { RecordMachine } from '../records/record-machine.ts'
 import { firstIndex, type SurvivorBatch } from '../records/rounds.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
@@ -131,8 +131,8 @@ export class CommittedRecords {
   }
 
   #shownPart(found: Found, from: number, limits: ShownLimits): Found {
-    const { firstOpenOffset, gapsBelow } = this.#parts.machine.transactions
-    if (firstOpenOffset >= found.nextOffset && gapsBelow <= from) return found
+    const { machine } = this.#parts
+    if (machine.transactions.firstOpenOffset >= found.nextOffset && machine.gapsBelow <= from) return found
     return {
       batches: found.batches.filter((batch) => this.isShown(batch, limits.isUncommitted)),
       nextOffset: Math.max(from, Math.min(found.nextOffset, this.#endFor(limits))),
@@ -222,6 +222,16 @@ export class CommittedRecords {
     })
   }
 
+  /** Like `offsetAt`, but it also looks inside of a restored entry. So the log cannot begin at its result. */
+  async recordAt(timeMs: number): Promise<number> {
+    const offset = Math.max(await this.offsetAt(timeMs), this.logStart)
+    if (offset < this.appendedFrom || offset >= this.#parts.machine.restoredBelow) return offset
+    const records = await this.locations(offset, RECORDS_PER_BATCH_MAX)
+    const last = records.at(-1)!
+    const found = records.find(({ appendedAtMs }) => appendedAtMs >= timeMs)
+    return Math.max(offset, found?.baseOffset ?? last.baseOffset + last.recordCount)
+  }
+
   /** Where the append that holds this offset begins. Among survivors, and at the end of the log, that is the offset itself. */
   appendStartOf(offset: number): Promise<number> {
     return this.#retried(offset, async () => {
@@ -230,15 +240,31 @@ export class CommittedRecords {
     })
   }
 
-  /** The batches from the one that covers a committed offset, with times that never fall. A survivor counts as a batch that covers the gap after it. */
+  /** The batches from the one that covers a committed offset, with times that never fall. A survivor or a restored record counts as a batch that covers the gap after it. */
   async locations(offset: number, countMax: number): Promise<readonly BatchLocation[]> {
     const locations = await this.#retried(offset, async () =>
       offset < this.appendedFrom
         ? this.#survivorLocations(offset, countMax)
-        : this.batches.locations(offset, countMax),
+        : offset < this.#parts.machine.restoredBelow
+          ? this.#restoredLocations(offset, countMax)
+          : this.batches.locations(offset, countMax),
     )
     const nowMs = this.#parts.time.nowMs()
     return locations.map((location) => ({ ...location, appendedAtMs: this.#timeOf(location, nowMs) }))
+  }
+
+  async #restoredLocations(offset: number, countMax: number): Promise<BatchLocation[]> {
+    const whole = (await this.batches.locations(offset, 1))[0]!
+    const end = whole.baseOffset + whole.recordCount
+    let batch: CommittedBatch | undefined
+    for (let next = Math.max(whole.baseOffset, this.appendedFrom); batch === undefined && next < end;) {
+      const part = (await this.batches.from(next, { recordsMax: 1, bytesMax: 1 }))[0]!
+      if (this.isShown(part, true)) batch = part
+      next = part.endOffset
+    }
+    return batch === undefined
+      ? [whole]
+      : recordLocations(batch, offset, countMax, { slot: whole.slot, from: whole.baseOffset, end })
   }
 
   async #survivorLocations(offset: number, countMax: number): Promise<BatchLocation[]> {
@@ -251,19 +277,12 @@ export class CommittedRecords {
         { slot: slot(state.active.slot), baseOffset: 0, recordCount: below, appendedAtMs: lastAppendedAtMs },
       ]
     const batch = await this.#survivorBatch(covering, {})
-    const first = Math.max(0, batch.indexAt(offset + 1) - 1)
-    return Array.from({ length: Math.min(countMax, batch.recordCount - first) }, (_, count) => {
-      const index = first + count
-      const baseOffset = at === 0 && index === 0 ? 0 : batch.offsetOf(index)
-      const end =
-        index + 1 < batch.recordCount ? batch.offsetOf(index + 1) : (survivors[at + 1]?.baseOffset ?? below)
-      return {
-        slot: slot(covering.slot),
-        baseOffset,
-        recordCount: end - baseOffset,
-        appendedAtMs: batch.appendedAtMsOf(index),
-      }
-    })
+    const range = {
+      slot: slot(covering.slot),
+      from: at === 0 ? 0 : batch.baseOffset,
+      end: survivors[at + 1]?.baseOffset ?? below,
+    }
+    return recordLocations(batch, offset, countMax, range)
   }
 
   #timeOf({ baseOffset, appendedAtMs }: BatchLocation, nowMs: number): number {
@@ -284,6 +303,27 @@ export class CommittedRecords {
       }
     }
   }
+}
+
+/** One location for each record of a sparse batch, from the one that covers the offset. All of them together would cover `range`. */
+function recordLocations(
+  batch: CommittedBatch,
+  offset: number,
+  countMax: number,
+  range: Pick<BatchLocation, 'slot'> & { readonly from: number; readonly end: number },
+): BatchLocation[] {
+  const first = Math.max(0, batch.indexAt(offset + 1) - 1)
+  return Array.from({ length: Math.min(countMax, batch.recordCount - first) }, (_, count) => {
+    const index = first + count
+    const baseOffset = index === 0 ? range.from : batch.offsetOf(index)
+    const end = index + 1 < batch.recordCount ? batch.offsetOf(index + 1) : range.end
+    return {
+      slot: range.slot,
+      baseOffset,
+      recordCount: end - baseOffset,
+      appendedAtMs: batch.appendedAtMsOf(index),
+    }
+  })
 }
 
 /** What a read may still add to these batches, or undefined if it is full. */

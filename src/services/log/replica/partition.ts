@@ -8,7 +8,7 @@ import {
   type ReadResult,
 } from '../port/log.ts'
 import type { Marker, Participant, TransactionRef } from '../port/transaction.ts'
-import type { TopicConfig } from '../../../base/topic-settings.ts'
+import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
@@ -134,7 +134,7 @@ export class Partition implements HostedGroup, Participant {
       offsetAt: (timeMs: number) => this.#records.offsetAt(timeMs),
       offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
     }
-    this.#trimming = new Trimming({ ...own, config, clock, time, search })
+    this.#trimming = new Trimming({ ...own, config: cleanupOf(config), clock, time, search })
     this.#lateCheckpoints = new LateCheckpoints({
       ...own,
       host,
@@ -150,7 +150,7 @@ export class Partition implements HostedGroup, Participant {
       logger,
       turns: rounds,
       records: this.#records,
-      config: () => this.#config,
+      config: () => cleanupOf(this.#config),
       hide: (beforeOffset, timeoutMs) => this.#trimming.hide(beforeOffset, timeoutMs),
     })
     options.configureKeys?.(this, config)
@@ -166,9 +166,18 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.nextOffset
   }
 
-  /** From this offset on, transactions have left no gaps. */
-  get transactionGapsBelow(): number {
-    return this.#machine.transactions.gapsBelow
+  /** From this offset on, only compaction and erasure have left gaps. */
+  get gapsBelow(): number {
+    return this.#machine.gapsBelow
+  }
+
+  get isRestoring(): boolean {
+    return this.#config.origin !== null
+  }
+
+  /** See `CopyBounds`. An erasure that finds only trimmed records raises it too. */
+  get rewrite(): number {
+    return this.#machine.rounds.state.freeThrough
   }
 
   get stretches(): readonly Stretch[] {
@@ -197,7 +206,7 @@ export class Partition implements HostedGroup, Participant {
   configure(config: TopicConfig): void {
     this.replica.paxos.configure(tuningOf(config))
     this.#ownLag.configure(tuningOf(config))
-    this.#trimming.configure(config)
+    this.#trimming.configure(cleanupOf(config))
     this.#shared.configureKeys?.(this, config)
     this.#config = config
     this.replica.wake()
@@ -245,7 +254,8 @@ export class Partition implements HostedGroup, Participant {
 
   /** A topic that refuses transactions gets no gap from one that only named it. */
   async applyMarker(marker: Marker, timeoutMs: number): Promise<void> {
-    const body = encodeMarker({ ...marker, takesOffset: marker.takesOffset && this.#config.transactions })
+    const takesOffset = marker.takesOffset && this.#config.transactions && !this.isRestoring
+    const body = encodeMarker({ ...marker, takesOffset })
     await this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 1, body, timeoutMs })
   }
 
@@ -296,9 +306,9 @@ export class Partition implements HostedGroup, Participant {
     this.#records.check(offset)
   }
 
-  /** See `CommittedRecords.offsetAt`. The result may lie beyond the high watermark. */
-  async offsetAt(timeMs: number): Promise<number> {
-    return Math.max(await this.#records.offsetAt(timeMs), this.logStart)
+  /** See `CommittedRecords.recordAt`. The result may lie beyond the high watermark. */
+  offsetAt(timeMs: number): Promise<number> {
+    return this.#records.recordAt(timeMs)
   }
 
   /** See `CommittedRecords.locations`. */
@@ -345,6 +355,8 @@ export class Partition implements HostedGroup, Participant {
    */
   #stamp(body: Uint8Array): void {
     if (isCompactionStep(body)) return
+    // A marker must not move the time past the records that a restore has yet to bring.
+    if (this.isRestoring) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
       nextAppendTime(this.#stampedMs, nowMs),
@@ -355,7 +367,7 @@ export class Partition implements HostedGroup, Participant {
 
   #applied(entry: Entry, result: AppliedBatch): void {
     this.keys?.applied(entry, result)
-    if (result.kind === 'marked' && result.baseOffset !== undefined)
+    if ((result.kind === 'marked' || result.kind === 'restored') && result.baseOffset !== undefined)
       this.#batches.add(entry, result.baseOffset)
     if (result.kind !== 'appended') return
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)

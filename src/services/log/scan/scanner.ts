@@ -42,9 +42,9 @@ export class Scanner {
 
   /** The start of the last records. A transaction leaves gaps, which count as records only beyond the bounds of one scan. */
   async findLast(partition: Partition, count: number, holder?: Holder): Promise<number> {
-    const { highWatermark: fromOffset, transactionGapsBelow, logStart } = partition
+    const { highWatermark: fromOffset, gapsBelow, logStart } = partition
     const dense = Math.max(logStart, fromOffset - count)
-    if (transactionGapsBelow <= dense || dense === logStart || count === 0) return dense
+    if (gapsBelow <= dense || dense === logStart || count === 0) return dense
     const limits = { recordsMax: count, bytesMax: Infinity, scanBytesMax: LAST_BYTES_MAX }
     const read = await this.scan(partition, {
       fromOffset,

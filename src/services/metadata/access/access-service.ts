@@ -218,6 +218,19 @@ export class AccessService implements Access {
     return this.#changeKey({ kind: 'revokeKey', id, ifRevision, by })
   }
 
+  async currentKeys(): Promise<readonly Key[]> {
+    await this.#options.controller.catchUp()
+    return this.keys()
+  }
+
+  async restoreKeys(
+    keys: readonly Omit<Key, 'revision'>[],
+    by: Author,
+  ): Promise<Propagated<readonly string[]>> {
+    const { keyIds = [], slot } = await this.#options.controller.commit({ kind: 'restoreKeys', keys, by })
+    return { value: keyIds, brokersBehind: await this.propagate(slot) }
+  }
+
   issuers(): readonly Issuer[] {
     return this.#options.group.metadata.access.issuers()
   }

@@ -23,6 +23,8 @@ export interface CommandResult {
   readonly operation?: string
   /** The key after the command, or its last state if it was revoked. */
   readonly key?: Key
+  /** The keys that were restored. */
+  readonly keyIds?: readonly string[]
   /** The issuer after the command, or its last state if it was deleted. */
   readonly issuer?: Issuer
 }

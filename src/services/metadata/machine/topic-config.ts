@@ -30,6 +30,13 @@ export function changeProblem(
   after: TopicConfig,
   replicationFactor: number,
 ): ConfigProblem | undefined {
+  // Copies must not meet producers, whose brokers learn of a change only a moment later.
+  if (before.origin === null && after.origin !== null)
+    return {
+      field: 'origin',
+      detail: 'Only a new topic can get an origin.',
+      hint: 'Restore into a topic with another name, or delete this one first.',
+    }
   return topicSettings.fixedProblem(before, after) ?? configProblem(after, replicationFactor)
 }
 

@@ -44,7 +44,7 @@ import {
 import type { RequestContext } from '../../server/context.ts'
 
 const configShape = settingsShape(groupSettings)
-const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
+export const groupConfigChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
   description: 'Omitted settings keep their values, or get their defaults in a new group.',
 })
 const paused = z
@@ -56,12 +56,12 @@ const groupSpecSchema = z
     mode: groupModeSchema.optional(),
     from: z.string().optional().describe(FROM_DOC),
     selection: selectionSchema.optional(),
-    config: configChangeSchema.optional(),
+    config: groupConfigChangeSchema.optional(),
   })
   .openapi('GroupSpec')
 
 const groupChangeSchema = z
-  .strictObject({ config: configChangeSchema.optional(), paused: paused.optional() })
+  .strictObject({ config: groupConfigChangeSchema.optional(), paused: paused.optional() })
   .openapi('GroupChange')
 
 export const headShape = { name: groupNameSchema, topic: topicNameSchema, mode: groupModeSchema, paused }
@@ -71,7 +71,7 @@ export const definitionShape = {
   selection: selectionSchema.optional(),
   config: z.object(configShape).openapi('GroupConfig'),
 }
-const groupInfoSchema = z
+export const groupInfoSchema = z
   .object({ ...definitionShape, positions: z.array(z.object(positionShape).openapi('GroupPosition')) })
   .openapi('GroupInfo')
 
@@ -147,7 +147,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const existing = await groups.find(ref)
       if (existing !== undefined) c.env.changes?.delete('from')
       const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
-      const spec = { mode, selection, starts, config: await checkedConfig(c.env, ref.topic, config) }
+      const spec = { mode, selection, starts, config: await checkedGroupConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
@@ -178,7 +178,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
-      const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
+      const change = { paused, config: await checkedGroupConfig(c.env, ref.topic, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', groupEtag(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)
@@ -291,7 +291,7 @@ async function groupToChange(
 }
 
 /** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists and is not compacted. Errors: 'invalid-config'. */
-async function checkedConfig(
+export async function checkedGroupConfig(
   context: RequestContext,
   topic: Topic,
   config: ChangeOf<GroupConfig> = {},
@@ -331,7 +331,7 @@ async function targetsOf(
   return positions.filter(({ partition }) => named.has(partition))
 }
 
-function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
+export function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
   return { ...definitionJson(topic.name, group), positions: [...group.positions] }
 }
 

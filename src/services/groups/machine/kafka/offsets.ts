@@ -9,8 +9,8 @@ import type { StoreCommand, StoredTopic, UnstoreCommand } from './commands.ts'
 import { hasKafkaMembers } from './state.ts'
 
 /** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
-const SMALL_METADATA_BYTES = 64
-const CREATE_REQUEST_PREFIX = 'kafka '
+export const SMALL_METADATA_BYTES = 64
+export const CREATE_REQUEST_PREFIX = 'kafka '
 
 type Store = Omit<StoreCommand, 'kind'>
 

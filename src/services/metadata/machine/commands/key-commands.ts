@@ -29,21 +29,27 @@ export function checkGrantsAt(level: number, grants: readonly Grant[] = []): Rec
   return {}
 }
 
+const TOO_MANY_KEYS: CommandProblem = {
+  code: 'invalid-config',
+  detail: `The cluster already has ${KEYS_MAX} keys.`,
+  hint: 'Revoke unused keys, and give tokens to end users.',
+}
+
+const storedKey = z.strictObject({
+  id: keyId,
+  hash: z.string().length(43),
+  scram: z.strictObject({ sha256: z.string().length(86), sha512: z.string().length(171) }).optional(),
+  name: keyName,
+  grants: keyGrants,
+  limits: storedLimits(whole),
+  expiresAtMs: whole.optional(),
+  createdAtMs: whole,
+})
+
 const createKey = defineCommand({
   kind: 'createKey',
   ...ACCESS_CHANGE,
-  fields: {
-    key: z.strictObject({
-      id: keyId,
-      hash: z.string().length(43),
-      scram: z.strictObject({ sha256: z.string().length(86), sha512: z.string().length(171) }).optional(),
-      name: keyName,
-      grants: keyGrants,
-      limits: storedLimits(whole),
-      expiresAtMs: whole.optional(),
-      createdAtMs: whole,
-    }),
-  },
+  fields: { key: storedKey },
   atLevel({ key }, level) {
     if (key.scram !== undefined) requireLevel(level, SCRAM_LEVEL, 'A key for SCRAM')
     return checkGrantsAt(level, key.grants)
@@ -51,12 +57,7 @@ const createKey = defineCommand({
   apply({ key }, { access }) {
     if (access.key(key.id) !== undefined)
       return rejectWith({ code: 'internal', detail: `The key id ${key.id} is taken.` })
-    if (access.keyTable.byHash.size >= KEYS_MAX)
-      return rejectWith({
-        code: 'invalid-config',
-        detail: `The cluster already has ${KEYS_MAX} keys.`,
-        hint: 'Revoke unused keys, and give tokens to end users.',
-      })
+    if (access.keyTable.byHash.size >= KEYS_MAX) return rejectWith(TOO_MANY_KEYS)
     const created = { ...key, revision: 1 }
     access.keyTable.put(created)
     return changed(created)
@@ -121,7 +122,43 @@ const revokeKey = defineCommand({
   },
 })
 
-export const KEY_COMMANDS = [createKey, alterKey, revokeKey]
+/** One command for all keys, because the first one closes an open cluster, and its author could then send no second. */
+const restoreKeys = defineCommand({
+  kind: 'restoreKeys',
+  ...ACCESS_CHANGE,
+  level: 3,
+  fields: { keys: z.array(storedKey.extend({ hash: storedKey.shape.hash.or(z.literal('')) })).readonly() },
+  apply({ keys }, { access }) {
+    // The anonymous entry is in the table only if it was altered.
+    const added = keys.filter(({ id }) => access.keyTable.get(id) === undefined)
+    const secret = added.filter(({ id }) => id !== ANONYMOUS)
+    const hashes = new Set(
+      secret.map(({ hash }) => hash).filter((hash) => hash !== '' && access.keyByHash(hash) === undefined),
+    )
+    if (hashes.size < secret.length || new Set(added.map(({ id }) => id)).size < added.length)
+      return rejectWith({
+        code: 'invalid-config',
+        detail: 'A key has no hash, or the same id or hash as another one.',
+        hint: 'Send the keys as you have received them.',
+      })
+    if (access.keyTable.byHash.size + secret.length > KEYS_MAX) return rejectWith(TOO_MANY_KEYS)
+    const anonymous = added.find(({ id }) => id === ANONYMOUS)
+    const problem =
+      anonymous && anonymousProblem({ grants: anonymous.grants, expiresAtMs: anonymous.expiresAtMs })
+    if (problem !== undefined) return rejectWith(problem)
+    for (const key of secret) access.keyTable.put({ ...key, revision: 1 })
+    if (anonymous !== undefined)
+      access.keyTable.put({
+        ...access.key(ANONYMOUS)!,
+        grants: anonymous.grants,
+        limits: anonymous.limits,
+        revision: 1,
+      })
+    return doneWith({ keyIds: added.map(({ id }) => id) }, [{ kind: 'access-changed' }])
+  },
+})
+
+export const KEY_COMMANDS = [createKey, alterKey, revokeKey, restoreKeys]
 
 function anonymousProblem({ name, grants = [], expiresAtMs }: KeyChange): CommandProblem | undefined {
   const isValid = grants.every((grant) => /^(?:read|produce):(?!_synod\.)/.test(grant))

@@ -1,0 +1,165 @@
+import { z } from '@hono/zod-openapi'
+
+import {
+  COPY_BYTES_MAX,
+  COPY_OFFSET_MAX,
+  COPY_SEGMENTS_MAX,
+  COPY_TYPE,
+} from '../../../../services/log/port/copy.ts'
+import { whileWriting } from '../../../service/produce/write.ts'
+import { ALREADY_SENT, endpoint, type Endpoint } from '../../api/endpoint.ts'
+import { integerParameter, partitionParams } from '../../api/parameters.ts'
+import { jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../../api/responses.ts'
+import { count, givenTime } from '../../api/schemas.ts'
+import { parseTimestamp } from '../../records/timestamp.ts'
+import type { RequestContext } from '../../server/context.ts'
+import { reserveUntilSent, sendResponse } from '../../server/response.ts'
+import { findTopicPartition } from '../partitions.ts'
+
+const COPY_PATH = '/v1/topics/{topic}/partitions/{partition}/copy'
+const COPY_CODES = [...PARTITION_MISSING, 'upgrade-unfinished', 'replica-damaged', ...UNREACHABLE] as const
+
+const offsetParameter = (description: string) =>
+  integerParameter(description, { min: 0, max: COPY_OFFSET_MAX })
+const segments = z.string().openapi({ format: 'binary' })
+
+const boundsSchema = z
+  .object({
+    logStart: count('The first offset that can be read.'),
+    end: count('The high watermark.'),
+    rewrite: count(
+      'Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.',
+    ),
+  })
+  .openapi('CopyBounds')
+
+const receiptSchema = z
+  .object({
+    nextOffset: count('The end of the partition.'),
+    recordCount: count(
+      'The records of the body that the partition has now, including those that it already had.',
+    ),
+    isCut: z.boolean().describe('A record has reached `before`. Send no further segments.'),
+  })
+  .openapi('CopyReceipt')
+
+export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
+  endpoint({
+    route: {
+      method: 'get',
+      path: `${COPY_PATH}/bounds`,
+      operationId: 'getCopyBounds',
+      tags: ['records'],
+      access: 'read',
+      summary: 'Show which offsets a backup of a partition must cover',
+      description: 'Linearizable. During a restore, `end` is the offset at which it continues.',
+      request: { params: partitionParams },
+      responses: { 200: jsonResponse('The bounds.', boundsSchema) },
+      problems: COPY_CODES,
+    },
+    handle: async (c) =>
+      c.json(await c.env.ports.copies.bounds(await placeOf(c.env, c.req.valid('param'))), 200),
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: COPY_PATH,
+      operationId: 'readCopy',
+      tags: ['records'],
+      access: 'read',
+      summary: 'Read records in their stored form, for a backup',
+      description:
+        'Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. ' +
+        'Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and ' +
+        'never shows the records of an open or aborted transaction.',
+      request: {
+        params: partitionParams,
+        query: z.object({
+          from: offsetParameter('The first offset. Default: the start of the log.'),
+          until: offsetParameter('The end (exclusive). Default: the high watermark.'),
+        }),
+      },
+      responses: {
+        200: {
+          description: 'The segments.',
+          content: { [COPY_TYPE]: { schema: segments } },
+          headers: z.object({
+            'Copy-Next': z.string().describe('The offset at which the next read begins.'),
+          }),
+        },
+      },
+      problems: [...COPY_CODES, 'offset-trimmed', 'offset-out-of-range', 'replica-behind'],
+    },
+    handle: async ({ env, req }) => {
+      const { copies } = env.ports
+      const place = await placeOf(env, req.valid('param'))
+      const { from = (await copies.bounds(place)).logStart, until } = req.valid('query')
+      const { body, next } = await copies.read(
+        place,
+        from,
+        until === undefined ? undefined : Math.max(from, until),
+      )
+      env.authorizeAgain(env.need)
+      reserveUntilSent(env, body.length)
+      const headers = { 'Content-Type': COPY_TYPE, 'Copy-Next': String(next), 'Cache-Control': 'no-store' }
+      sendResponse(env.outgoing, { status: 200, headers, body })
+      return ALREADY_SENT
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: COPY_PATH,
+      operationId: 'appendCopy',
+      tags: ['records'],
+      access: 'manage',
+      summary: 'Restore records with their offsets and times',
+      description:
+        'Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most ' +
+        `${COPY_SEGMENTS_MAX}, in ${COPY_BYTES_MAX / 2 ** 20} MiB. The partition skips what it already has, so a retry is ` +
+        'always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body.',
+      request: {
+        params: partitionParams,
+        query: z.object({
+          start: offsetParameter(
+            'The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.',
+          ),
+          before: givenTime(
+            'The restore ends at the first record that was appended at or after this time.',
+          ).optional(),
+        }),
+        body: { content: { [COPY_TYPE]: { schema: segments, example: '' } }, required: false },
+      },
+      responses: { 200: jsonResponse('A majority of the replicas has the records.', receiptSchema) },
+      problems: [
+        ...COPY_CODES,
+        'invalid-copy',
+        'batch-too-large',
+        'unsupported-media-type',
+        'request-timeout',
+        'topic-not-restoring',
+        'offset-mismatch',
+        'not-enough-in-sync',
+        'disk-full',
+        'draining',
+      ],
+    },
+    body: 'copy',
+    handle: (c) =>
+      whileWriting(c.env, c.env.body.length, async () => {
+        const { start, before } = c.req.valid('query')
+        const input = {
+          body: c.env.body,
+          start,
+          beforeMs: before === undefined ? undefined : parseTimestamp(before),
+        }
+        const receipt = await c.env.ports.copies.append(await placeOf(c.env, c.req.valid('param')), input)
+        c.env.changes?.set('nextOffset', receipt.nextOffset)
+        return c.json(receipt, 200)
+      }),
+  }),
+]
+
+async function placeOf(context: RequestContext, params: z.infer<typeof partitionParams>) {
+  return { ...(await findTopicPartition(context, params)), holder: context.meter.holder }
+}

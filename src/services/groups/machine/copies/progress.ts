@@ -1,0 +1,220 @@
+// What a group knows beyond its positions, in the form in which it goes into a backup and comes back.
+import { isUtf8 } from 'node:buffer'
+import { asBuffer, MalformedBytesError } from '../../../../base/codec/bytes.ts'
+import {
+  bool,
+  checked,
+  fromBytes,
+  listOf,
+  mapped,
+  oneOf,
+  ranged,
+  sizedBytes,
+  struct,
+  toBytes,
+  u16,
+  u32,
+  u64,
+  type Layout,
+} from '../../../../base/codec/layout.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../../base/topic.ts'
+import { KAFKA_GROUP_LIMITS } from '../../port/kafka.ts'
+import { GROUP_LIMITS } from '../../port/settings.ts'
+import type { ShardRefusal } from '../commands.ts'
+import { SMALL_METADATA_BYTES } from '../kafka/offsets.ts'
+import { UNTRIED, type OpenRecord } from '../open-records.ts'
+import type { ShardState } from '../shard-state.ts'
+import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
+
+/** Further records lose the reason of their failure, which bounds the size. */
+const REASONS_MAX = 4_096
+const DELAY_MS_MAX = 2 ** 40
+
+interface Failures {
+  readonly attempts: number
+  readonly expiries: number
+  /** An index in `Progress.reasons`. */
+  readonly reason: number | undefined
+}
+
+interface Unfinished extends Failures {
+  readonly partition: number
+  readonly offset: number
+  readonly isParked: boolean
+  /** Parked: since when, in epoch milliseconds. Otherwise the time until it is due. */
+  readonly timeMs: number
+  readonly key: number | undefined
+}
+
+interface Position extends Failures, Pick<GroupPartition, 'metadata' | 'leaderEpoch'> {
+  readonly retryInMs: number
+  readonly isUnset: boolean
+}
+
+export interface Progress {
+  readonly version: 1
+  readonly reasons: readonly string[]
+  /** By partition. */
+  readonly positions: readonly Position[]
+  readonly records: readonly Unfinished[]
+  readonly backlogs: readonly Pick<Backlog, 'partition' | 'key' | 'from' | 'last' | 'count'>[]
+}
+
+function maybe<Value>(layout: Layout<Value>): Layout<Value | undefined> {
+  return {
+    write(to, value) {
+      to.boolean(value !== undefined)
+      if (value !== undefined) layout.write(to, value)
+    },
+    read: (from) => (from.boolean() ? layout.read(from) : undefined),
+  }
+}
+
+const upTo = <Item>(countMax: number, item: Layout<Item>) => listOf(ranged(u32, 0, countMax), item)
+const text = (bytesMax: number) =>
+  mapped<string, Uint8Array>(
+    checked(sizedBytes(ranged(u16, 0, bytesMax)), isUtf8, 'A text is UTF-8.'),
+    (value) => Buffer.from(value),
+    (bytes) => asBuffer(bytes).toString(),
+  )
+const INT32 = mapped<number, number>(
+  u32,
+  (value) => value >>> 0,
+  (raw) => raw | 0,
+)
+const FAILURES = { attempts: u32, expiries: u32, reason: maybe(u16) }
+
+/** Backups and the log store this layout. A change needs a new version, and must still read the old one. */
+const PROGRESS = struct<Progress>({
+  version: oneOf([1]),
+  reasons: upTo(REASONS_MAX, text(GROUP_LIMITS.reasonBytes)),
+  positions: upTo(
+    PARTITIONS_PER_TOPIC_MAX,
+    struct<Position>({
+      ...FAILURES,
+      retryInMs: u64,
+      isUnset: bool,
+      metadata: maybe(text(3 * KAFKA_GROUP_LIMITS.offsetMetadataChars)),
+      leaderEpoch: maybe(INT32),
+    }),
+  ),
+  records: upTo(
+    GROUP_LIMITS.openPerShard,
+    struct<Unfinished>({
+      partition: u16,
+      offset: u64,
+      isParked: bool,
+      timeMs: u64,
+      key: maybe(u32),
+      ...FAILURES,
+    }),
+  ),
+  backlogs: upTo(
+    GROUP_LIMITS.backlogsPerGroup,
+    struct({ partition: u16, key: u32, from: u64, last: u64, count: u64 }),
+  ),
+})
+
+/** A leased record is copied as if its worker had released it. `at` is the current shard time. */
+export function encodeProgress({ partitions }: ConsumerGroup, at: number): string {
+  const reasons = new Map<string, number>()
+  const failuresOf = ({ attempts, expiries, reason }: Pick<OpenRecord, keyof Failures>): Failures => {
+    if (reason !== undefined && !reasons.has(reason) && reasons.size < REASONS_MAX)
+      reasons.set(reason, reasons.size)
+    const counts = { attempts: Math.min(attempts, 2 ** 32 - 1), expiries: Math.min(expiries, 2 ** 32 - 1) }
+    return { ...counts, reason: reason === undefined ? undefined : reasons.get(reason) }
+  }
+  const untilMs = (dueAt: number) => Math.max(0, Math.ceil(dueAt - at))
+  const records: Unfinished[] = []
+  const backlogs: Backlog[] = []
+  const positions = partitions.map((own): Position => {
+    // A seek that still waits counts as done.
+    const skips = (own.seekTo ?? 0) > own.next
+    for (const [offset, record] of own.records?.byOffset ?? []) {
+      const { state, time, key } = record
+      if (skips && state !== 'parked') continue
+      const timeMs = state === 'parked' ? Math.floor(time) : state === 'waiting' ? untilMs(time) : 0
+      const failures = failuresOf(state === 'leased' ? { ...record, attempts: record.attempts - 1 } : record)
+      records.push({ partition: own.index, offset, isParked: state === 'parked', timeMs, key, ...failures })
+    }
+    if (!skips) backlogs.push(...(own.backlogs?.values() ?? []))
+    const { retryAt = 0, isUnset = false, metadata, leaderEpoch } = own
+    return { ...failuresOf(own), retryInMs: untilMs(retryAt), isUnset, metadata, leaderEpoch }
+  })
+  const progress = { version: 1, reasons: [...reasons.keys()], positions, records, backlogs } as const
+  return toBytes(PROGRESS, progress).toString('base64')
+}
+
+/** Also refuses what the shard has no room for, because a record that is left out would count as finished. */
+export function decodeProgress(state: ShardState, encoded: string): Progress | ShardRefusal {
+  const { totals, kafka } = state
+  try {
+    const progress = fromBytes(PROGRESS, Buffer.from(encoded, 'base64'))
+    const { records, backlogs, positions } = progress
+    const metadataBytes = positions.reduce((sum, { metadata = '' }) => sum + metadata.length, 0)
+    const hasRoom =
+      records.length <= state.shareOf(0) &&
+      totals.backlogs + backlogs.length <= GROUP_LIMITS.backlogsPerShard &&
+      kafka.hasRoom(0, metadataBytes, positions.length * SMALL_METADATA_BYTES)
+    if (hasRoom) return progress
+    return {
+      error: 'too-many-groups',
+      detail:
+        'The shard of this group has no room for its unfinished records and the metadata of its offsets.',
+      hint: 'Restore into a cluster with as many groupShards as the source had, or let other groups finish their records.',
+    }
+  } catch (error) {
+    if (!(error instanceof MalformedBytesError)) throw error
+    return { error: 'invalid-field', detail: `The field 'progress' is damaged. ${error.message}` }
+  }
+}
+
+/** Fills a new group. It ignores what lies at or beyond a position, because that is new to the group anyway. */
+export function restoreProgress(state: ShardState, group: ConsumerGroup, progress: Progress): void {
+  const { mode, config, partitions } = group
+  const isByKey = mode === 'queue' && config.order === 'key'
+  const failuresOf = ({ attempts, expiries, reason }: Failures) => ({
+    attempts,
+    expiries,
+    reason: reason === undefined ? undefined : progress.reasons[reason],
+  })
+  const dueAt = (inMs: number) => state.now + Math.min(inMs, DELAY_MS_MAX)
+  for (const [index, position] of mode === 'ordered' ? progress.positions.entries() : []) {
+    const own = partitions[index]
+    if (own === undefined) break
+    const { retryInMs, isUnset, metadata, leaderEpoch } = position
+    Object.assign(own, failuresOf(position))
+    own.retryAt = retryInMs > 0 ? dueAt(retryInMs) : undefined
+    own.isUnset = isUnset || undefined
+    state.annotate(own, metadata, leaderEpoch)
+    state.save(own)
+  }
+  for (const record of progress.records.toSorted((one, other) => one.offset - other.offset)) {
+    const { partition, offset, isParked, timeMs, key } = record
+    const own = partitions[partition]
+    if (own === undefined || offset >= own.next || own.records?.get(offset) !== undefined) continue
+    if (mode === 'ordered' && !isParked) continue
+    state.setRecord(own, offset, {
+      ...UNTRIED,
+      ...failuresOf(record),
+      state: isParked ? 'parked' : 'waiting',
+      time: isParked ? timeMs : dueAt(timeMs),
+      key: isByKey ? key : undefined,
+    })
+  }
+  for (const { partition, key, from, last, count } of isByKey ? progress.backlogs : []) {
+    const own = partitions[partition]
+    if (own === undefined || from >= own.next || count === 0 || own.backlogs?.has(key) === true) continue
+    const rest = { last: Math.min(last, own.next - 1), count: Math.min(count, own.next - from) }
+    state.addBacklog({
+      kind: 'backlog',
+      group,
+      partition,
+      key,
+      from,
+      ...rest,
+      wasCut: last >= own.next,
+      wasTrimmed: false,
+    })
+  }
+}

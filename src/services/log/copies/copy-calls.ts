@@ -1,0 +1,93 @@
+import { z } from 'zod'
+import { SynodError } from '../../../base/errors.ts'
+import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
+import type { Registry } from '../../../replication/hosting/registry.ts'
+import type { CallTable } from '../../../replication/routing/call-table.ts'
+import { jsonCodec, type Codec } from '../../../replication/routing/call.ts'
+import { segmentsOf, type CopyBounds, type Segment } from '../port/copy.ts'
+import { diskFull, mapDamage } from '../record-calls.ts'
+import { encodeStep } from '../records/compaction-steps.ts'
+import { encodeSegment, segmentsBetween } from '../records/segments.ts'
+import { Partition } from '../replica/partition.ts'
+
+/** See `CopyInput`. The sender has checked the segments. */
+interface Restore {
+  readonly start: number
+  readonly segments: readonly Segment[]
+}
+
+const RESTORE: Codec<Restore> = {
+  encode: ({ start, segments }) => [start, ...segments.map(({ bytes }) => bytes)],
+  decode: (start, bytes) => ({ start: z.int().nonnegative().parse(start), segments: segmentsOf(bytes) }),
+}
+
+/** The calls for copies that the leader of a partition serves. */
+export function defineCopyCalls(
+  calls: CallTable,
+  registry: Registry,
+  disk: { readonly refusesWrites: boolean },
+) {
+  return {
+    bounds: calls.define({
+      name: 'copy-bounds',
+      request: jsonCodec(z.null()),
+      reply: jsonCodec<CopyBounds>(),
+      effect: () => 'read-only',
+      async run(_, { group }) {
+        const partition = registry.leading(group, Partition)
+        await partition.replica.readBarrier()
+        return { logStart: partition.logStart, end: partition.highWatermark, rewrite: partition.rewrite }
+      },
+    }),
+    restore: calls.define({
+      name: 'copy-restore',
+      request: RESTORE,
+      reply: jsonCodec<number>(),
+      effect: () => 'idempotent',
+      async run({ start, segments }, { group, timeoutMs }) {
+        const partition = registry.leading(group, Partition)
+        if (!partition.isRestoring)
+          throw new SynodError(
+            'topic-not-restoring',
+            'The topic no longer has an origin, so it takes no copies.',
+          )
+        if (disk.refusesWrites) throw diskFull()
+        if (start > partition.logStart) {
+          await store(partition, [encodeSegment(0, start, [])], timeoutMs)
+          await mapDamage(partition.trim(start, timeoutMs, true), `The offset ${start} cannot be found`)
+        }
+        await store(partition, segments, timeoutMs)
+        return partition.logEnd
+      },
+    }),
+  }
+}
+
+/**
+ * Proposes the part that lies beyond the applied end of the log. That end may be out of date, because an earlier attempt is still
+ * undecided. The state machine then rejects the segments, and this tries again from the new end.
+ */
+async function store(partition: Partition, segments: readonly Segment[], timeoutMs: number): Promise<void> {
+  const { replica } = partition
+  // A deposed leader must not report its old end.
+  if ((segments[0]?.from ?? 0) > partition.logEnd) await replica.readBarrier()
+  for (let triedAt = -1; ;) {
+    const end = partition.logEnd
+    const missing = segmentsBetween(segments, end)
+    if (missing.length === 0) return
+    if (missing[0]!.from > end || end <= triedAt)
+      throw new SynodError(
+        'offset-mismatch',
+        `The copy begins at offset ${missing[0]!.from}, but the partition ends at ${end}.`,
+        {
+          hint: `Send the copy from offset ${end} on. If its source begins later, give that offset as 'start'.`,
+          facts: { highWatermark: end },
+        },
+      )
+    triedAt = end
+    const bodies = missing.map(({ bytes }) => encodeStep({ kind: 'restore', segment: bytes }))
+    await Promise.all(
+      bodies.map((body) => replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })),
+    )
+  }
+}

@@ -1,0 +1,167 @@
+import { isUtf8 } from 'node:buffer'
+import { hasJsonSyntax } from '../../../base/codec/json-syntax.ts'
+import { rejectInternalTopic, requireLevel } from '../../../base/errors.ts'
+import { turnOf } from '../../../base/pools/holder.ts'
+import { outOfRange } from '../../../replication/errors.ts'
+import type { Node } from '../../../replication/node.ts'
+import type { OwnWritesLog } from '../own-writes.ts'
+import { READ_TIMEOUT_MS, type PartitionLog } from '../partition-log.ts'
+import {
+  COPY_LEVEL,
+  COPY_SEGMENTS_MAX,
+  invalidCopy,
+  requireRestoring,
+  segmentsOf,
+  type CopyBounds,
+  type CopyInput,
+  type CopyPlace,
+  type CopyReceipt,
+  type LogCopies,
+  type Segment,
+} from '../port/copy.ts'
+import { encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
+import { hasStatedForm, readStoredRecord } from '../records/record-codec.ts'
+import { checkSegment, packSegments, recordsOfSegment, segmentsBetween } from '../records/segments.ts'
+import type { ScanTools } from '../scan/scan.ts'
+import { defineCopyCalls } from './copy-calls.ts'
+
+/** One page of a copy. It takes several reads if the batches are small. */
+const PAGE = { bytes: 1024 * 1024, records: 20_000, reads: 16 }
+/** What a leader gets at once. Every replica checks it in one turn. */
+const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
+/** In the unit of `pace`, in addition to the bytes. */
+const COST = { record: 32, segment: 1_024 }
+// oxlint-disable-next-line no-control-regex
+const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
+
+type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'> & {
+  readonly metadata: { readonly level: number }
+}
+
+interface Parts {
+  readonly log: PartitionLog
+  readonly ownWrites: OwnWritesLog
+  readonly disk: { readonly refusesWrites: boolean }
+  readonly pace: ScanTools['pace']
+  readonly timeoutMs: number
+  readonly requireWritable: () => void
+}
+
+/** The client side of copies (DESIGN.md). */
+export class CopyLog implements LogCopies {
+  readonly #node: CopyNode
+  readonly #parts: Parts
+  readonly #calls: ReturnType<typeof defineCopyCalls>
+
+  constructor(node: CopyNode, parts: Parts) {
+    this.#node = node
+    this.#parts = parts
+    this.#calls = defineCopyCalls(node.router.calls, node.registry, parts.disk)
+  }
+
+  async bounds({ topic, partition, holder }: CopyPlace): Promise<CopyBounds> {
+    requireLevel(this.#node.metadata.level, COPY_LEVEL, 'A copy of a partition')
+    return this.#parts.log.atLeader(topic, partition, this.#calls.bounds, null, READ_TIMEOUT_MS, { holder })
+  }
+
+  async read(place: CopyPlace, from: number, until: number | undefined) {
+    requireLevel(this.#node.metadata.level, COPY_LEVEL, 'A copy of a partition')
+    const records: EncodedRecord[] = []
+    let [next, byteCount, readCount] = [from, 0, 0]
+    do {
+      const read = await this.#parts.log.read({
+        ...place,
+        fromOffset: next,
+        recordsMax: Math.max(1, Math.min(PAGE.records - records.length, (until ?? Infinity) - next)),
+        bytesMax: PAGE.bytes - byteCount,
+        waitMs: 0,
+        signal: undefined,
+        // A follower may still show records that the leader has erased.
+        freshness: { consistency: 'linearizable' },
+      })
+      until ??= Math.max(from, read.highWatermark)
+      if (until > read.highWatermark) throw outOfRange(until, read.highWatermark)
+      for (const batch of read.batches) {
+        await this.#pace(place, batch.byteLength, batch.recordCount)
+        records.push(...encodedRecords(batch, next, until))
+        byteCount += batch.byteLength
+      }
+      next = Math.min(until, read.nextOffset)
+    } while (
+      next < until &&
+      byteCount < PAGE.bytes / 2 &&
+      records.length < PAGE.records &&
+      ++readCount < PAGE.reads
+    )
+    const segments = next > from ? packSegments(from, next, records) : []
+    const body = Buffer.concat(segments.map(({ bytes }) => bytes))
+    if (records.length > 0) this.#node.traffic.read(place.topic.name, records.length, body.length)
+    return { body, next }
+  }
+
+  async append(place: CopyPlace, { body, start = 0, beforeMs = Infinity }: CopyInput): Promise<CopyReceipt> {
+    const { topic, partition, holder } = place
+    const { log, ownWrites, timeoutMs, requireWritable } = this.#parts
+    requireWritable()
+    rejectInternalTopic(topic.name)
+    requireRestoring(topic)
+    const all = segmentsOf(body, COPY_SEGMENTS_MAX)
+    let cut: number | undefined
+    for (const segment of all) {
+      await this.#pace(place, segment.bytes.length + COST.segment, segment.recordCount)
+      checkSegment(segment)
+      const records = recordsOfSegment(segment)
+      records.forEach(checkContent)
+      cut ??= records.find(({ offset, appendedAtMs }) => offset >= start && appendedAtMs >= beforeMs)?.offset
+    }
+    const wanted = segmentsBetween(all, start, cut)
+    let nextOffset = 0
+    for (const segments of inCalls(wanted))
+      nextOffset = await log.atLeader(topic, partition, this.#calls.restore, { start, segments }, timeoutMs, {
+        holder,
+      })
+    ownWrites.acknowledge(topic, partition, start, nextOffset)
+    const recordCount = wanted.reduce((sum, segment) => sum + segment.recordCount, 0)
+    if (recordCount > 0) this.#node.traffic.stored(topic.name, recordCount, body.length)
+    return { nextOffset, recordCount, isCut: cut !== undefined }
+  }
+
+  #pace({ holder }: CopyPlace, byteCount: number, recordCount: number): Promise<void> | undefined {
+    return this.#parts.pace?.(
+      byteCount + recordCount * COST.record,
+      holder === undefined ? '' : turnOf(holder),
+    )
+  }
+}
+
+/** Readers get JSON values and content types unescaped, so a forged record could break their responses. Error: 'invalid-copy'. */
+function checkContent({ offset, appendedAtMs, bytes }: EncodedRecord): void {
+  const { form, value, contentType } = readStoredRecord(bytes, {
+    start: 0,
+    end: bytes.length,
+    offset,
+    appendedAtMs,
+  })
+  if (contentType !== undefined && CONTROL.test(contentType))
+    throw invalidCopy(`The content type of the record at offset ${offset} has control characters.`)
+  if (form === 'bytes' || form === 'tombstone' || !hasStatedForm(bytes)) return
+  if (!isUtf8(value) || (form === 'json' && !hasJsonSyntax(value)))
+    throw invalidCopy(
+      `The value at offset ${offset} claims to be ${form === 'json' ? 'JSON' : 'text'}, but is not.`,
+    )
+}
+
+/** At least one call, which may have no segments. */
+function inCalls(segments: readonly Segment[]): Segment[][] {
+  const calls: Segment[][] = [[]]
+  let byteCount = 0
+  for (const segment of segments) {
+    if (byteCount >= CALL.bytes || calls.at(-1)!.length === CALL.segments) {
+      calls.push([])
+      byteCount = 0
+    }
+    calls.at(-1)!.push(segment)
+    byteCount += segment.bytes.length
+  }
+  return calls
+}

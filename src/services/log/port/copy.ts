@@ -1,0 +1,120 @@
+import { readU32 } from '../../../base/codec/bytes.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
+
+export const COPY_LEVEL = 3
+export const COPY_TYPE = 'application/vnd.synod.copy'
+/** The limits of one request. The largest record fits. */
+export const COPY_BYTES_MAX = 16 * 1024 * 1024
+export const COPY_SEGMENTS_MAX = 4_096
+/** Half of what the key index can store, so that a restored partition has room to grow. */
+export const COPY_OFFSET_MAX = 2 ** 47
+
+/**
+ * A copy of a partition is a series of segments. Backups and the log store them, so this layout must not change. It is big-endian.
+ *
+ * | bytes    | what                                                                    |
+ * |----------|-------------------------------------------------------------------------|
+ * | 4        | the length of the segment, including this field                          |
+ * | 8, 8     | `from` and `next`                                                        |
+ * | the rest | a sparse batch (../records/record-batch.ts), or nothing for a mere gap   |
+ */
+export const SEGMENT_HEAD_BYTES = 20
+const RECORD_COUNT_AT = SEGMENT_HEAD_BYTES + 10
+
+/** All records from offset `from` up to `next`. The other offsets in that range are gaps. */
+export interface Segment {
+  readonly from: number
+  readonly next: number
+  readonly recordCount: number
+  /** The whole segment, as a view. */
+  readonly bytes: Buffer
+}
+
+export interface CopyBounds {
+  readonly logStart: number
+  /** The high watermark. */
+  readonly end: number
+  /** It grows whenever compaction or an erasure may have removed records that an earlier copy has. */
+  readonly rewrite: number
+}
+
+export interface CopyPlace {
+  readonly topic: Topic
+  readonly partition: number
+  readonly holder?: Holder | undefined
+}
+
+export interface CopyInput {
+  /** Consecutive segments. */
+  readonly body: Buffer
+  /** The partition is trimmed to this offset, which may lie beyond its end. */
+  readonly start?: number | undefined
+  /** The copy ends at the first record that was appended at or after this time. */
+  readonly beforeMs?: number | undefined
+}
+
+export interface CopyReceipt {
+  /** The end of the partition. */
+  readonly nextOffset: number
+  /** The records of the body that the partition has now, including those that it had before. */
+  readonly recordCount: number
+  /** A record has reached `beforeMs`. */
+  readonly isCut: boolean
+}
+
+/**
+ * Copies partitions with their offsets and times (../copies/DESIGN.md). Each call works at any broker and is safe to repeat. Each can
+ * fail with 'upgrade-unfinished', 'topic-deleted', 'no-leader', 'no-quorum' or 'overloaded'.
+ */
+export interface LogCopies {
+  /** Linearizable. */
+  bounds(place: CopyPlace): Promise<CopyBounds>
+  /**
+   * About 1 MiB of segments, which cover the offsets from `from` up to `next`. `until` defaults to the high watermark. It is
+   * linearizable. Errors: those of `Log.read`.
+   */
+  read(
+    place: CopyPlace,
+    from: number,
+    until: number | undefined,
+  ): Promise<{ readonly body: Buffer; readonly next: number }>
+  /**
+   * Appends what the partition does not have yet. After an error, it may have the beginning of the body.
+   * Errors: 'invalid-copy', 'topic-not-restoring', 'offset-mismatch' {highWatermark}, 'disk-full', and those of `Log.append`.
+   */
+  append(place: CopyPlace, input: CopyInput): Promise<CopyReceipt>
+}
+
+/** Splits a copy without decoding its records. Each segment must begin where the previous one ends. Error: 'invalid-copy'. */
+export function segmentsOf(copy: Buffer, countMax = Infinity): Segment[] {
+  const segments: Segment[] = []
+  for (let at = 0; at < copy.length;) {
+    if (segments.length === countMax) throw invalidCopy(`The copy has more than ${countMax} segments.`)
+    const length = at + SEGMENT_HEAD_BYTES <= copy.length ? readU32(copy, at) : 0
+    if (length < SEGMENT_HEAD_BYTES || at + length > copy.length)
+      throw invalidCopy(`The copy has no whole segment at byte ${at}.`)
+    const bytes = copy.subarray(at, at + length)
+    const [from, next] = [Number(bytes.readBigUInt64BE(4)), Number(bytes.readBigUInt64BE(12))]
+    if (next <= from || next > COPY_OFFSET_MAX)
+      throw invalidCopy(`The segment at byte ${at} names the offsets from ${from} up to ${next}.`)
+    const expected = segments.at(-1)?.next ?? from
+    if (from !== expected)
+      throw invalidCopy(`A segment ends at offset ${expected}, but the next one begins at ${from}.`)
+    const recordCount = length >= RECORD_COUNT_AT + 2 ? bytes.readUInt16BE(RECORD_COUNT_AT) : 0
+    segments.push({ from, next, recordCount, bytes })
+    at += length
+  }
+  return segments
+}
+
+export function invalidCopy(detail: string): SynodError {
+  return new SynodError('invalid-copy', detail)
+}
+
+/** Error: 'topic-not-restoring'. */
+export function requireRestoring({ name, config }: Pick<Topic, 'name' | 'config'>): void {
+  if (config.origin !== null) return
+  throw new SynodError('topic-not-restoring', `Topic '${name}' has no origin, so it takes no copies.`)
+}

@@ -1,0 +1,123 @@
+// The segments of a copy (../port/copy.ts): how they are built, checked and cut, and how readers get them from the log.
+import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
+import { hasCode } from '../../../base/errors.ts'
+import { invalidCopy, SEGMENT_HEAD_BYTES, segmentsOf, type Segment } from '../port/copy.ts'
+import type { CommittedBatch, LogPlace } from '../port/record.ts'
+import {
+  batchBody,
+  committedBatch,
+  encodedRecords,
+  gapBatch,
+  sparseBatch,
+  type EncodedRecord,
+} from './committed-batch.ts'
+import { eachRecord, peekBatch, RECORDS_PER_BATCH_MAX, SPARSE } from './record-batch.ts'
+import { checkRecordEncoding, MalformedBatchError, requireForm, writeInt53 } from './record-codec.ts'
+
+/** A reader of one record loads its whole segment. A segment ends with the record that reaches this size. */
+const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
+/** The last time that RFC 3339 can express. */
+const APPENDED_AT_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
+
+/** The times of a segment's records, in epoch milliseconds. */
+export interface SegmentTimes {
+  /** The latest append time, or undefined without records. */
+  readonly lastMs: number | undefined
+  /** As in `Stretch`. Undefined if no producer gave a timestamp. */
+  readonly stamps: { readonly highestMs: number; readonly leadMs: number } | undefined
+}
+
+export function encodeSegment(from: number, next: number, records: readonly EncodedRecord[]): Segment {
+  const head = Buffer.allocUnsafe(SEGMENT_HEAD_BYTES)
+  const bytes = records.length === 0 ? head : Buffer.concat([head, batchBody(sparseBatch(records))])
+  writeInt53(bytes, next, writeInt53(bytes, from, writeU32(bytes, bytes.length, 0)))
+  return { from, next, recordCount: records.length, bytes }
+}
+
+/** Segments of the usual size, which cover a range that is not empty. */
+export function packSegments(from: number, next: number, records: readonly EncodedRecord[]): Segment[] {
+  const segments: Segment[] = []
+  let [first, byteCount] = [0, 0]
+  for (const [index, { offset, bytes }] of records.entries()) {
+    if (index - first === RECORDS_PER_BATCH_MAX || byteCount >= SEGMENT_BYTES.usual) {
+      segments.push(encodeSegment(segments.at(-1)?.next ?? from, offset, records.slice(first, index)))
+      ;[first, byteCount] = [index, 0]
+    }
+    byteCount += bytes.length
+  }
+  return [...segments, encodeSegment(segments.at(-1)?.next ?? from, next, records.slice(first))]
+}
+
+/** Checks everything that the log relies on. Error: 'invalid-copy'. */
+export function checkSegment(segment: Segment): SegmentTimes {
+  try {
+    return segment.bytes.length === SEGMENT_HEAD_BYTES
+      ? { lastMs: undefined, stamps: undefined }
+      : checkRecords(segment)
+  } catch (error) {
+    if (!(error instanceof MalformedBatchError)) throw error
+    throw invalidCopy(`The segment that begins at offset ${segment.from} is invalid. ${error.message}`)
+  }
+}
+
+function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
+  const body = bytes.subarray(SEGMENT_HEAD_BYTES)
+  const header = peekBatch(body, true)
+  requireForm(body[1] === SPARSE, 'Its records have no offsets.')
+  const batch = committedBatch(body, from)
+  requireForm(batch.appendedAtMs === batch.appendedAtMsOf(0), 'Its first record has two times.')
+  let [lowest, lastMs, highestMs, leadMs, hasStamps] = [from, 0, -Infinity, -Infinity, false]
+  eachRecord(body, header, (start, end, index) => {
+    const [offset, appendedAtMs] = [batch.offsetOf(index), batch.appendedAtMsOf(index)]
+    requireForm(offset >= lowest && offset < next, 'An offset goes back, or lies outside of its range.')
+    requireForm(appendedAtMs <= APPENDED_AT_MS_MAX, 'An append time lies beyond the year 9999.')
+    requireForm(start <= SEGMENT_BYTES.max, 'It is too large.')
+    const timestampMs = checkRecordEncoding(body, start, end)
+    lowest = offset + 1
+    lastMs = Math.max(lastMs, appendedAtMs)
+    hasStamps ||= timestampMs !== undefined
+    highestMs = Math.max(highestMs, timestampMs ?? appendedAtMs)
+    leadMs = Math.max(leadMs, (timestampMs ?? appendedAtMs) - appendedAtMs)
+  })
+  return { lastMs, stamps: hasStamps ? { highestMs, leadMs } : undefined }
+}
+
+/** For a segment that `checkSegment` has accepted, like the functions below. */
+export function recordsOfSegment({ from, recordCount, bytes }: Segment): EncodedRecord[] {
+  return recordCount === 0 ? [] : encodedRecords(committedBatch(bytes.subarray(SEGMENT_HEAD_BYTES), from))
+}
+
+/** The part of consecutive segments that lies from offset `from` up to `until`. */
+export function segmentsBetween(segments: readonly Segment[], from: number, until = Infinity): Segment[] {
+  return segments.flatMap((segment) => {
+    const [low, high] = [Math.max(from, segment.from), Math.min(until, segment.next)]
+    if (low >= high) return []
+    if (low === segment.from && high === segment.next) return segment
+    const records = recordsOfSegment(segment).filter(({ offset }) => offset >= low && offset < high)
+    return encodeSegment(low, high, records)
+  })
+}
+
+/** Batches that cover the whole range of a stored segment, because the caches allow no gap between two batches. */
+export function batchesOfSegment(stored: Uint8Array, place: LogPlace): CommittedBatch[] {
+  const { from, next, recordCount, bytes } = segmentsOf(asBuffer(stored))[0]!
+  if (recordCount === 0) return [gapBatch(from, next, place)]
+  const body = bytes.subarray(SEGMENT_HEAD_BYTES)
+  const batch = committedBatch(body, committedBatch(body, from).offsetOf(0), place)
+  return [
+    ...(from < batch.baseOffset ? [gapBatch(from, batch.baseOffset, place)] : []),
+    batch,
+    ...(batch.endOffset < next ? [gapBatch(batch.endOffset, next, place)] : []),
+  ]
+}
+
+/** The segment of an entry. A malformed one yields undefined, identically on every replica. */
+export function offeredSegment(stored: Uint8Array): (Segment & SegmentTimes) | undefined {
+  try {
+    const [segment] = segmentsOf(asBuffer(stored), 1)
+    return segment && { ...segment, ...checkSegment(segment) }
+  } catch (error) {
+    if (hasCode(error, 'invalid-copy')) return undefined
+    throw error
+  }
+}
