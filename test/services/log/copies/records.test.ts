@@ -160,8 +160,8 @@ test('searches by time find single restored records', async (t) => {
   assert.equal(await resolve({ kind: 'last', count: 2 }), 50)
 })
 
-test('producers, retention and compaction wait until the origin is cleared', async (t) => {
-  const config = { cleanup: 'compact-delete', compactWithinMs: 1_000, retentionMs: 600_000 } as const
+test('producers and compaction wait until the origin is cleared', async (t) => {
+  const config = { cleanup: 'compact', compactWithinMs: 1_000 } as const
   const { cluster, topic, ports, restore, content, open, send } = await withTarget(t, config)
   const recent = (offset: number, key: string) => ({ offset, key, appendedAtMs: EARLIER_MS + 3_599_000 })
   await restore(segment(0, 2, [{ offset: 0, key: 'old' }]))
@@ -182,11 +182,22 @@ test('producers, retention and compaction wait until the origin is cleared', asy
   // This broker still believes in the origin, but the leader does not.
   await cluster.refused(send(segment(10, 11, [10])), 'topic-not-restoring')
   await cluster.pass(10_000)
-  assert.deepEqual((await content()).offsets, [4, 9])
+  assert.deepEqual((await content()).offsets, [0, 4, 9])
   await cluster.refused(
     ports.topics.alter(topic.name, { config: RESTORING, partitions: undefined }, undefined, BY_OPERATOR),
     'invalid-config',
   )
+})
+
+test('retention waits until the origin is cleared, and then goes by the times of the source', async (t) => {
+  const { cluster, restore, content, open } = await withTarget(t, { retentionMs: 2_000 })
+  await restore(segment(0, 9, [1, 2]))
+  await restore(segment(9, 20, [{ offset: 10, appendedAtMs: EARLIER_MS + 3_630_000 }]))
+  await cluster.pass(6_000)
+  assert.deepEqual((await content()).offsets, [1, 2, 10])
+  await open()
+  await cluster.pass(500)
+  assert.deepEqual((await content()).offsets, [10])
 })
 
 test('each erasure raises `rewrite` and keeps its key out of later copies, also if it is restored or trimmed', async (t) => {
