@@ -246,11 +246,12 @@ test('readers pass the largest gap, and a time far ahead does not stay', async (
   const ref = { topic: opened, name: 'workers' }
   await cluster.finish(ports.groups.create(ref, { mode: 'queue', config: {}, starts: [] }))
   const request = { mode: 'queue', limit: 10, bytesMax: 1_000, waitMs: 1_000, signal: undefined } as const
-  const { records } = await cluster.finish(ports.groups.fetch(ref, request))
-  assert.deepEqual(
-    records.map(({ record }) => record.offset),
-    [0, far, far + 2],
-  )
+  const leased: number[] = []
+  for (let count = 0; count < 3; count++)
+    leased.push(
+      ...(await cluster.finish(ports.groups.fetch(ref, request))).records.map(({ record }) => record.offset),
+    )
+  assert.deepEqual(leased, [0, far, far + 2])
 })
 
 test('a copy is complete and has no duplicate, whenever its leader is killed or cut off', async (t) => {
