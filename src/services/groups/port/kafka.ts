@@ -24,6 +24,8 @@ export const KAFKA_GROUP_LIMITS = {
   /** Of the offsets that one open transaction has in a shard. It is enough for 16,000 without metadata. */
   transactionBytes: 1024 * 1024,
   offsetMetadataChars: 4_096,
+  /** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
+  smallMetadataBytes: 64,
 } as const
 
 /** `consumer` is KIP-848, and `share` is KIP-932. */

@@ -48,7 +48,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
 }
 
 test('a restored queue has its leased, waiting and parked records, with their attempts', async (t) => {
-  const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, [...'abcdefg'])
+  const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'abcdefg'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: { attemptsMax: 7 }, starts: [] }))
   const failed = [
     { ...id(1), delayMs: 8_000 },
@@ -84,7 +84,7 @@ test('a restored queue delivers the backlog of a busy key in order', async (t) =
 })
 
 test('an ordered group keeps its position, attempts, parked records, selection and pause', async (t) => {
-  const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, [...'aaaaba'])
+  const { cluster, groups, from, to, fetch, parked, copy } = await withRecords(t, 'aaaaba'.split(''))
   await cluster.finish(
     groups.create(from, { mode: 'ordered', selection: { keys: ['a'] }, config: {}, starts: [] }),
   )
@@ -98,7 +98,7 @@ test('an ordered group keeps its position, attempts, parked records, selection a
 })
 
 test('Kafka’s consumers find their offsets and metadata', async (t) => {
-  const { cluster, ports, from, to, copy } = await withRecords(t, [...'abc'])
+  const { cluster, ports, from, to, copy } = await withRecords(t, 'abc'.split(''))
   const offsets = [{ partition: 0, offset: 2, metadata: 'für Streams', leaderEpoch: -1 }]
   const topics = [{ topic: from.topic, offsets }]
   await cluster.finish(
@@ -111,7 +111,7 @@ test('Kafka’s consumers find their offsets and metadata', async (t) => {
 })
 
 test('a group that is ahead of a shorter restore continues at its end', async (t) => {
-  const { cluster, ports, groups, from, fetch } = await withRecords(t, [...'abcdef'])
+  const { cluster, ports, groups, from, fetch } = await withRecords(t, 'abcdef'.split(''))
   await cluster.finish(groups.create(from, { mode: 'queue', config: {}, starts: [] }))
   await (await fetch(from, 6)).settle({ done: [id(0), id(2), id(3)] })
   const to = { topic: await cluster.topic('shorter', RESTORING), name: 'workers' }

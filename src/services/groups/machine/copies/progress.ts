@@ -21,7 +21,6 @@ import { PARTITIONS_PER_TOPIC_MAX } from '../../../../base/topic.ts'
 import { KAFKA_GROUP_LIMITS } from '../../port/kafka.ts'
 import { GROUP_LIMITS } from '../../port/settings.ts'
 import type { ShardRefusal } from '../commands.ts'
-import { SMALL_METADATA_BYTES } from '../kafka/offsets.ts'
 import { UNTRIED, type OpenRecord } from '../open-records.ts'
 import type { ShardState } from '../shard-state.ts'
 import type { Backlog, ConsumerGroup, GroupPartition } from '../state.ts'
@@ -155,7 +154,7 @@ export function decodeProgress(state: ShardState, encoded: string): Progress | S
     const hasRoom =
       records.length <= state.shareOf(0) &&
       totals.backlogs + backlogs.length <= GROUP_LIMITS.backlogsPerShard &&
-      kafka.hasRoom(0, metadataBytes, positions.length * SMALL_METADATA_BYTES)
+      kafka.hasRoom(0, metadataBytes, positions.length * KAFKA_GROUP_LIMITS.smallMetadataBytes)
     if (hasRoom) return progress
     return {
       error: 'too-many-groups',

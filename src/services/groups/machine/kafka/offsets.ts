@@ -1,4 +1,9 @@
-import type { KafkaCommitted, KafkaOffset, KafkaRejection } from '../../port/kafka.ts'
+import {
+  KAFKA_GROUP_LIMITS,
+  type KafkaCommitted,
+  type KafkaOffset,
+  type KafkaRejection,
+} from '../../port/kafka.ts'
 import { isRefusal, type ResultOf, type ShardRefusal } from '../commands.ts'
 import type { ConsumerGroupAdmin } from '../group-admin.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
@@ -8,8 +13,6 @@ import { checkCommitter } from './claims.ts'
 import type { StoreCommand, StoredTopic, UnstoreCommand } from './commands.ts'
 import { hasKafkaMembers } from './state.ts'
 
-/** Metadata up to this size may use the shard's reserve. Streams and librdkafka write less. */
-export const SMALL_METADATA_BYTES = 64
 export const CREATE_REQUEST_PREFIX = 'kafka '
 
 type Store = Omit<StoreCommand, 'kind'>
@@ -123,7 +126,7 @@ export class KafkaOffsets {
       for (const { partition, metadata = '' } of offsets)
         addedBytes += metadata.length - (partitions?.[partition]?.metadata?.length ?? 0)
     }
-    const hasRoom = this.#state.kafka.hasRoom(0, addedBytes, count * SMALL_METADATA_BYTES)
+    const hasRoom = this.#state.kafka.hasRoom(0, addedBytes, count * KAFKA_GROUP_LIMITS.smallMetadataBytes)
     return hasRoom ? undefined : { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
   }
 }
