@@ -17,7 +17,8 @@ const KEYS_PER_RESTORE_MAX = 1_000
 const digest = (length: number, description: string) =>
   z
     .string()
-    .regex(new RegExp(`^[\\w-]{${length}}$`), `expected ${length} characters of base64url`)
+    .length(length)
+    .regex(/^[\w-]+$/, 'expected base64url')
     .describe(description)
 
 const keyCopySchema = z
