@@ -6432,18 +6432,24 @@ components:
           example: 2026-01-31T12:00:00.000Z
         hash:
           type: string
-          pattern: ^[\w-]{43}$
+          minLength: 43
+          maxLength: 43
+          pattern: ^[\w-]+$
           description: The SHA-256 of the secret. Only `anonymous` has none.
         scram:
           type: object
           properties:
             sha256:
               type: string
-              pattern: ^[\w-]{86}$
+              minLength: 86
+              maxLength: 86
+              pattern: ^[\w-]+$
               description: For SCRAM-SHA-256.
             sha512:
               type: string
-              pattern: ^[\w-]{171}$
+              minLength: 171
+              maxLength: 171
+              pattern: ^[\w-]+$
               description: For SCRAM-SHA-512.
           required:
             - sha256
