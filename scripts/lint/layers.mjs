@@ -42,7 +42,7 @@ export const ORDER = {
     'server',
     'records',
     'api',
-    ['feeds', 'ingest'],
+    ['feeds', 'ingest', 'lines'],
     'ws',
     'docs',
     'routes',

@@ -98,6 +98,20 @@ export interface Problem {
   readonly [fact: string]: unknown
 }
 
+/** The error of a request that stores its records in several steps, for a client that looks only at the status. */
+export class RestatedError extends SynodError {
+  readonly status: number
+  /** Records that the request has certainly stored. */
+  readonly stored: number
+
+  constructor(error: SynodError, status: number, stored: number) {
+    const { code, message, hint, retryAfterMs } = error
+    super(code, message, { hint, retryAfterMs, facts: { ...error.facts, stored }, cause: error })
+    this.status = status
+    this.stored = stored
+  }
+}
+
 const IDEMPOTENT_RETRY_HINT =
   'Retry the same request. Its idempotency headers prevent duplicates (an Idempotency-Key does so for 10 ' +
   'minutes by default).'
@@ -117,9 +131,12 @@ export function toProblem(
 ): Problem {
   const known = error instanceof SynodError ? error : undefined
   const code = known?.code ?? 'internal'
+  const restated = error instanceof RestatedError ? error : undefined
   const kind = ERRORS[code]
+  const isPartial = restated !== undefined && restated.stored > 0 && !isIdempotent
   const isSafeToRetry = (isIdempotent || known?.isSafeToRetry === true) && kind.sideEffects === 'possible'
-  const status = code === 'partial-append' ? worstStatus(known?.facts['results']) : HTTP_STATUS[code]
+  const status =
+    restated?.status ?? (code === 'partial-append' ? worstStatus(known?.facts['results']) : HTTP_STATUS[code])
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
   // Problems quote the request, and clients and proxies log them.
   return redactJson({
@@ -130,8 +147,8 @@ export function toProblem(
     detail: shorten(known?.message ?? 'The broker failed to process this request.'),
     instance: shorten(instance),
     code,
-    retryable: kind.retryable || isSafeToRetry,
-    sideEffects: kind.sideEffects,
+    retryable: (kind.retryable && !isPartial) || isSafeToRetry,
+    sideEffects: restated?.stored ? 'possible' : kind.sideEffects,
     hint: shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),

@@ -5,11 +5,13 @@ import type { Terms } from '../service/gate.ts'
 import { checkWriteRoom } from '../service/produce/write.ts'
 import { JSON_TYPES, type Endpoint, type Route } from './api/endpoint.ts'
 import { listNamesOf, queryNamesOf } from './api/validation.ts'
+import { LINE_BATCH_BYTES } from './lines/line-batches.ts'
 import { namedContentType } from './records/record-draft.ts'
 import type { BodyKind, BodyReader } from './server/body-reader.ts'
 import { NO_BODY, type ApiRequest, type Exchange } from './server/context.ts'
 import { admitRequest } from './server/credentials.ts'
-import { checkEncoding, parseQuery, type RequestHead } from './server/request.ts'
+import { gunzipBody } from './server/gzip-body.ts'
+import { checkEncoding, isGzipped, parseQuery, type RequestHead } from './server/request.ts'
 
 const COPY_VALUES_MAX = 20_000
 
@@ -68,15 +70,19 @@ export class Steps {
     const { route, body, ignoresQuery } = this.#endpoint
     const { incoming } = request
     request.query = parseQuery(ignoresQuery ? '' : request.search, this.#queryNames, this.#listNames)
-    if (route.request?.body !== undefined) checkEncoding(incoming)
-    if (body !== undefined && body !== 'admin')
-      checkWriteRoom(request, Number(incoming.headers['content-length'] ?? 0))
+    if (route.request?.body !== undefined && !(body === 'lines' && isGzipped(incoming)))
+      checkEncoding(incoming)
+    if (body === undefined || body === 'admin') return
+    const byteCount = Number(incoming.headers['content-length'] ?? 0)
+    // Lines are stored one batch at a time.
+    checkWriteRoom(request, body === 'lines' ? Math.min(byteCount, LINE_BATCH_BYTES) : byteCount)
   }
 
   #setBody(request: ApiRequest, kind: BodyKind, bytes: Buffer): void {
     request.authorize(request.need)
     if (kind === 'copy') checkCopyBody(request.incoming, this.#endpoint.route, bytes)
-    else if (kind !== 'record') checkJsonType(request.incoming, this.#endpoint.route, bytes)
+    else if (kind === 'batch' || kind === 'admin')
+      checkJsonType(request.incoming, this.#endpoint.route, bytes)
     request.body = bytes
   }
 
@@ -91,7 +97,8 @@ export class Steps {
     const recheck = (): void => exchange.authorize(need)
     const body = await this.#bodies.read(incoming, outgoing, { kind, meter, awaitsContinue, recheck })
     try {
-      this.#setBody(exchange, kind, body.bytes)
+      const isPacked = kind === 'lines' && isGzipped(incoming)
+      this.#setBody(exchange, kind, isPacked ? await gunzipBody(exchange, body) : body.bytes)
       await next(exchange)
     } finally {
       body.claim.release()

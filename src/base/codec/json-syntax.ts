@@ -6,7 +6,7 @@
 /** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
 export const JSON_DEPTH_MAX = 32
 /** Far more than a value in its envelope needs, and little enough for the stack. */
-const SLICED_DEPTH_MAX = 1_000
+export const SLICED_DEPTH_MAX = 1_000
 
 export const QUOTE = 0x22
 export const COMMA = 0x2c

@@ -52,7 +52,7 @@ const codeList = (codes: readonly string[]) => codes.map((code) => `\`${code}\``
 const PROBLEM_RESPONSE = {
   description: [
     'An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other ' +
-      'codes in its own. The code determines the status, except that `partial-append` has that of its worst result:\n',
+      'codes in its own. The code determines the status, except that `partial-append` has that of its worst result, and that `produceLines` has 503 for every error that may pass:\n',
     ...Array.from(
       new Set(Object.values(HTTP_STATUS)),
       (status) => `- ${status}: ${codeList(ERROR_CODES.filter((code) => HTTP_STATUS[code] === status))}`,

@@ -9,14 +9,12 @@ import { toProblem, type Problem } from '../problem.ts'
 import { parseRecord } from '../records/batch-body.ts'
 import { contextBytes, contextOf, withContext, type ContextHeaders } from '../records/inherited-headers.ts'
 import { receiptJson } from '../records/receipts.ts'
-import { namedContentType } from '../records/record-draft.ts'
+import { isNdjsonType, namedContentType } from '../records/record-draft.ts'
 import type { Exchange } from '../server/context.ts'
 import { redirectedUnread, type RedirectQuery } from '../server/response.ts'
 import { Inflow } from './inflow.ts'
 import { IngestResponse } from './ingest-response.ts'
 import { LineSplitter, type SourceLine } from './line-splitter.ts'
-
-const TYPES = ['application/x-ndjson', 'application/ndjson', 'application/jsonl']
 
 /**
  * A stream of record lines in, and a stream of receipt lines out, in the same order. Rejects with a SynodError only before the
@@ -42,10 +40,9 @@ export async function serveIngest(
 /** Errors: 'unsupported-media-type'. */
 function checkType(contentType: string | undefined): void {
   const named = namedContentType(contentType)
-  if (named === undefined) return
-  if (TYPES.includes((named.split(';', 1)[0] ?? '').trim().toLowerCase())) return
+  if (named === undefined || isNdjsonType(named)) return
   throw new SynodError('unsupported-media-type', `The body is '${named.slice(0, 100)}'.`, {
-    hint: 'Send one record per line with Content-Type: application/x-ndjson, or one JSON document to …/batches.',
+    hint: 'Send one record per line with Content-Type: application/x-ndjson, one JSON document to …/batches, or plain lines to …/lines.',
   })
 }
 

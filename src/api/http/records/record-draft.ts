@@ -16,11 +16,16 @@ const HEADER_PREFIX = 'record-header-'
 const ASCII = /^[\t\u0020-\u007e]*$/
 /** The default of `curl -d`. It says nothing about the value. */
 const CURL_DEFAULT_TYPE = 'application/x-www-form-urlencoded'
+const NDJSON_TYPES = ['application/x-ndjson', 'application/ndjson', 'application/jsonl']
 
 /** The content type, unless it is missing or is curl's default. */
 export function namedContentType(contentType: string | undefined): string | undefined {
   if (contentType === undefined || contentType === '') return undefined
   return contentType.trim().toLowerCase() === CURL_DEFAULT_TYPE ? undefined : contentType
+}
+
+export function isNdjsonType(contentType: string): boolean {
+  return NDJSON_TYPES.includes((contentType.split(';', 1)[0] ?? '').trim().toLowerCase())
 }
 
 export function isJsonType(contentType: string | undefined): boolean {

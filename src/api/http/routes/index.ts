@@ -19,6 +19,7 @@ import { GROUP_ENDPOINTS } from './groups/admin.ts'
 import { ISSUER_ENDPOINTS } from './issuers.ts'
 import { KEY_ENDPOINTS } from './keys.ts'
 import { LATEST_VALUE_ENDPOINTS } from './latest-values.ts'
+import { LINES_ENDPOINT } from './lines.ts'
 import { OPERATION_ENDPOINTS } from './operations.ts'
 import { PAGE_ENDPOINTS } from './pages.ts'
 import { PARTITION_ENDPOINTS } from './partitions.ts'
@@ -42,6 +43,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   LIST_TOPICS_ENDPOINT,
   ...TOPIC_ENDPOINTS,
   ...PRODUCE_ENDPOINTS,
+  LINES_ENDPOINT,
   TRANSACTION_ENDPOINT,
   ...RECORD_PAGE_ENDPOINTS,
   ...LATEST_VALUE_ENDPOINTS,

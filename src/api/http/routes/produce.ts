@@ -25,10 +25,13 @@ import type { ApiRequest } from '../server/context.ts'
 import { commonHeaders, redirection, type TextResponse, type RedirectQuery } from '../server/response.ts'
 
 export const acks = acksSchema.optional()
-const partition = integerParameter('The target partition. By default it is chosen by key, or round-robin.', {
-  min: 0,
-  max: 99_999,
-})
+export const targetPartition = integerParameter(
+  'The target partition. By default it is chosen by key, or round-robin.',
+  {
+    min: 0,
+    max: 99_999,
+  },
+)
 const recordTimestamp = z
   .string()
   .transform(parseTimestamp)
@@ -121,7 +124,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
               'Records with the same key stay in one partition, in order, until partitions are added.',
             ),
           keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
-          partition,
+          partition: targetPartition,
           acks,
           redirect,
         }),

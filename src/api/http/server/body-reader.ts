@@ -9,7 +9,7 @@ import type { GatewayOptions } from '../options.ts'
 import { hasBody } from './request.ts'
 
 /** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
-export type BodyKind = 'record' | 'batch' | 'copy' | 'admin'
+export type BodyKind = 'record' | 'batch' | 'lines' | 'copy' | 'admin'
 
 export interface Body {
   readonly bytes: Buffer
@@ -33,6 +33,9 @@ interface Reading {
   readonly fail: (error: Error) => void
 }
 
+export const FEWER_LINES_HINT =
+  'Send fewer lines in one request. `synod produce TOPIC < file` sends a file of any size.'
+
 const NO_BYTES = Buffer.alloc(0)
 
 /**
@@ -42,12 +45,20 @@ const NO_BYTES = Buffer.alloc(0)
 export class BodyReader {
   readonly #options: GatewayOptions
   readonly #pool: Pool
+  readonly #bytesMax: Readonly<Record<BodyKind, number>>
   /** Bounded by the connection limit. */
   readonly #readings = new Map<IncomingMessage, Reading>()
 
   constructor(options: GatewayOptions, pool: Pool) {
     this.#options = options
     this.#pool = pool
+    this.#bytesMax = {
+      record: Math.min(options.recordBytesMax, options.requestBytesMax),
+      batch: options.requestBytesMax,
+      lines: options.linesBytesMax,
+      copy: COPY_BYTES_MAX,
+      admin: options.adminBytesMax,
+    }
   }
 
   /** Errors: 'record-too-large', 'batch-too-large', 'request-timeout', 'overloaded', ClientGone, and those of `recheck`. */
@@ -92,7 +103,7 @@ export class BodyReader {
       const end = (): void => {
         settle()
         // `Admission` bounds the writes that are being stored. Other requests can wait long, and end with their connection.
-        if (kind === 'admin') claim.unpin(() => response.destroy())
+        if (kind === 'admin' || kind === 'lines') claim.unpin(() => response.destroy())
         else claim.pin()
         const { byteCount } = reading
         resolve({ bytes: byteCount === buffer.byteLength ? buffer : buffer.subarray(0, byteCount), claim })
@@ -153,11 +164,10 @@ export class BodyReader {
   }
 
   #sizeError(kind: BodyKind, byteCount: number): SynodError | undefined {
-    const { recordBytesMax, requestBytesMax, adminBytesMax } = this.#options
-    const bodyBytesMax = kind === 'admin' ? adminBytesMax : kind === 'copy' ? COPY_BYTES_MAX : requestBytesMax
-    const bytesMax = kind === 'record' ? Math.min(recordBytesMax, bodyBytesMax) : bodyBytesMax
+    const bytesMax = this.#bytesMax[kind]
     if (byteCount <= bytesMax) return undefined
     const code = kind === 'record' ? 'record-too-large' : 'batch-too-large'
-    return new SynodError(code, `The body is larger than ${bytesMax} bytes.`, { facts: { bytesMax } })
+    const hint = kind === 'lines' ? FEWER_LINES_HINT : undefined
+    return new SynodError(code, `The body is larger than ${bytesMax} bytes.`, { hint, facts: { bytesMax } })
   }
 }

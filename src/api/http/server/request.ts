@@ -91,11 +91,15 @@ export function hasBody(request: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
 }
 
-/** Errors: 'unsupported-media-type' for a compressed body. The gateway never decompresses. */
+export function isGzipped({ headers }: RequestHead): boolean {
+  return /^\s*(?:x-)?gzip\s*$/i.test(headers['content-encoding'] ?? '')
+}
+
+/** Errors: 'unsupported-media-type' for a compressed body. */
 export function checkEncoding({ headers }: RequestHead): void {
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding.trim().toLowerCase() === 'identity') return
   throw new SynodError('unsupported-media-type', `The body has the encoding '${encoding.slice(0, 100)}'.`, {
-    hint: 'Omit Content-Encoding. Decompress the body, or store it as is with Content-Type: application/gzip.',
+    hint: 'Omit Content-Encoding: only …/lines takes one, and only gzip. Decompress the body, or store it as is with Content-Type: application/gzip.',
   })
 }

@@ -48,11 +48,16 @@ export class AdmittedWrite {
 
   /** Charges the caller for bytes that were not in the body as it was sent. Errors: 'overloaded'. */
   grow(byteCount: number): void {
+    this.#caller.meter.pay('produceBytesPerSecond', byteCount)
+    this.resize(this.#byteCount + byteCount)
+  }
+
+  /** Errors: 'overloaded'. */
+  resize(byteCount: number): void {
     const { service, meter } = this.#caller
     // It enters again as a whole, because a request above the limit is admitted only if it is alone.
     this.end()
-    this.#leave = service.admission.enter(meter.writer, (this.#byteCount += byteCount))
-    meter.pay('produceBytesPerSecond', byteCount)
+    this.#leave = service.admission.enter(meter.writer, (this.#byteCount = byteCount))
   }
 
   end(): void {

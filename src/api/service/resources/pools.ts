@@ -34,6 +34,6 @@ export function createQueues() {
     statistics: queue('statistics', 'requests for statistics', 16),
     stopChecks: queue('stop-checks', 'stop checks', 16),
     topicCreations: queue('topic-creations', 'topics that are created on first use', 256),
-    decompressions: queue('decompressions', 'compressed batches', 1),
+    decompressions: queue('decompressions', 'compressed batches and bodies', 1),
   }
 }

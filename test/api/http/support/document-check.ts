@@ -48,7 +48,9 @@ function routeOf(method: string, path: string): Route | undefined {
 function checkProblem(where: string, response: SeenResponse, route: Route | undefined): void {
   const problem = problemSchema.parse(JSON.parse(response.text))
   assert.equal(problem.status, response.status, where)
-  if (problem.code !== 'partial-append') assert.equal(response.status, HTTP_STATUS[problem.code], where)
+  const isForShippers = route?.operationId === 'produceLines' && response.status === 503
+  if (problem.code !== 'partial-append' && !isForShippers)
+    assert.equal(response.status, HTTP_STATUS[problem.code], where)
   assert.equal(response.headers.get('cache-control'), 'no-store', where)
   assert.equal(problem.requestId, response.headers.get('request-id'), where)
   assert.ok(problem.hint.length > 0 && problem.detail.length > 0, `${where} says what to try.`)

@@ -1,0 +1,87 @@
+import {
+  CLOSE_BRACKET,
+  COMMA,
+  endOfValue,
+  JsonFault,
+  OPEN_BRACE,
+  OPEN_BRACKET,
+  skipBlank,
+  SLICED_DEPTH_MAX,
+} from '../../../base/codec/json-syntax.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { withoutBom } from '../records/json-slices.ts'
+import { isJsonType, isNdjsonType, namedContentType } from '../records/record-draft.ts'
+
+const NEWLINE = 0x0a
+const CARRIAGE_RETURN = 0x0d
+
+/** `unnamed`: the request has no content type, or curl's default. */
+export type LinesFormat = 'json' | 'ndjson' | 'text' | 'unnamed'
+
+/** Errors: 'unsupported-media-type'. */
+export function linesFormatOf(contentType: string | undefined): LinesFormat {
+  const named = namedContentType(contentType)
+  if (named === undefined) return 'unnamed'
+  if (isNdjsonType(named)) return 'ndjson'
+  if (isJsonType(named)) return 'json'
+  if (/^\s*text\//i.test(named)) return 'text'
+  throw new SynodError('unsupported-media-type', `The body is '${named.slice(0, 100)}'.`, {
+    hint: 'Send application/x-ndjson, application/json or text/plain. In the OpenTelemetry Collector, set `encoding: json`.',
+  })
+}
+
+/** The lines of a body, or its JSON values, as views. No body is invalid: JSON is split into lines from its first fault on. */
+export function* splitBody(bytes: Buffer, format: LinesFormat): Generator<Buffer> {
+  const body = withoutBom(bytes)
+  yield* textLines(body, format === 'json' ? yield* jsonValues(body) : 0)
+}
+
+/** Omits line breaks and blank lines. */
+function* textLines(body: Buffer, from: number): Generator<Buffer> {
+  for (let first = skipBlank(body, from); first < body.length; first = skipBlank(body, from)) {
+    const start = Math.max(from, body.lastIndexOf(NEWLINE, first) + 1)
+    const lineBreak = body.indexOf(NEWLINE, first)
+    from = lineBreak === -1 ? body.length : lineBreak
+    yield body.subarray(start, body[lineBreak - 1] === CARRIAGE_RETURN ? from - 1 : from)
+  }
+}
+
+/** Yields each value, but for an array its elements. Returns the position of the first one that is invalid, or the end. */
+function* jsonValues(body: Buffer): Generator<Buffer, number> {
+  let isInArray = false
+  for (let at = skipBlank(body, 0); at < body.length; at = skipBlank(body, at)) {
+    if (body[at] === (isInArray ? CLOSE_BRACKET : OPEN_BRACKET)) {
+      if (!isInArray && !beginsElement(body, skipBlank(body, at + 1))) return at
+      isInArray = !isInArray
+      at++
+    } else if (isInArray && body[at] === COMMA) at++
+    else {
+      const end = wholeValueEnd(body, at, isInArray)
+      if (end === undefined) return at
+      yield body.subarray(at, end)
+      at = end
+    }
+  }
+  return body.length
+}
+
+/** So that text such as `[info] started` keeps its bracket. */
+function beginsElement(body: Buffer, at: number): boolean {
+  return body[at] === CLOSE_BRACKET || wholeValueEnd(body, at, true) !== undefined
+}
+
+/** Undefined unless a value begins here, and what follows may follow it. So `2026-01-31 started` is not the number 2026. */
+function wholeValueEnd(body: Buffer, at: number, isInArray: boolean): number | undefined {
+  try {
+    const end = endOfValue(body, at, SLICED_DEPTH_MAX)
+    const next = skipBlank(body, end)
+    if (next === body.length) return end
+    const mayFollow = isInArray
+      ? body[next] === COMMA || body[next] === CLOSE_BRACKET
+      : body[next] === OPEN_BRACE || body.subarray(end, next).includes(NEWLINE)
+    return mayFollow ? end : undefined
+  } catch (error) {
+    if (error instanceof JsonFault) return undefined
+    throw error
+  }
+}

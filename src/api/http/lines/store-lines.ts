@@ -1,0 +1,148 @@
+import { hash } from 'node:crypto'
+
+import { ERRORS } from '../../../base/error-codes.ts'
+import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { ClientGone } from '../../service/caller.ts'
+import {
+  partitionOfKey,
+  planAppend,
+  type AppendOptions,
+  type AppendPlan,
+} from '../../service/produce/plan.ts'
+import { ProduceRequest } from '../../service/produce/write.ts'
+import { HTTP_STATUS, RestatedError } from '../problem.ts'
+import { contextBytes, contextOf } from '../records/inherited-headers.ts'
+import { FEWER_LINES_HINT } from '../server/body-reader.ts'
+import type { Exchange } from '../server/context.ts'
+import type { KeyPointer } from './key-pointer.ts'
+import { LINE_BATCH_BYTES, lineBatches, type LineRules } from './line-batches.ts'
+import { linesFormatOf } from './split-body.ts'
+
+export const LINES_MAX = 250_000
+/** All copies of a request's context. Those of a `traceparent` always fit. */
+const INHERITED_BYTES_MAX = 16 * 1024 * 1024
+/** The most work that a byte of the body can cause, compared with a byte of a long line. */
+const SHORT_LINE_WEIGHT = 256
+/** An operator can end these, so a shipper should keep its lines. */
+const WORTH_WAITING: readonly ErrorCode[] = ['topic-closed', 'topic-read-only', 'upgrade-unfinished']
+
+export interface LinesTarget {
+  readonly topic: string
+  readonly partition: number | undefined
+  readonly pointer: KeyPointer | undefined
+  readonly options: AppendOptions
+}
+
+export interface LinesOutcome {
+  /** Records, including those that an earlier attempt stored. */
+  stored: number
+  splitLines: number
+  /** Records that no earlier attempt had stored. */
+  newCount: number
+}
+
+/**
+ * Checks all lines, and then stores them one batch after the other. Errors: 'batch-too-large', ClientGone, and those of `lineBatches`,
+ * `planAppend` and `Log.append`, with the fact `stored`. Each one that may pass has status 503.
+ */
+export async function storeLines(exchange: Exchange, target: LinesTarget): Promise<LinesOutcome> {
+  const outcome = { stored: 0, splitLines: 0, newCount: 0 }
+  const format = linesFormatOf(exchange.incoming.headers['content-type'])
+  const write = new ProduceRequest(exchange, target.topic, Math.min(exchange.body.length, LINE_BATCH_BYTES))
+  try {
+    const topic = await write.findTopic()
+    const recordBytesMax = Math.min(exchange.options.recordBytesMax, topic.config.recordBytesMax)
+    const rules = {
+      topic,
+      format,
+      recordBytesMax,
+      pointer: target.pointer,
+      context: contextOf(exchange.incoming),
+    }
+    const plans = planner(exchange, target, rules)
+    await checkAll(exchange, plans(), rules, write)
+    for await (const { plan, splitCount } of plans()) {
+      await storeBatch(write, plan, outcome)
+      outcome.splitLines += splitCount
+    }
+    return outcome
+  } catch (error) {
+    throw error instanceof SynodError ? forShippers(error, outcome.stored) : error
+  } finally {
+    write.end()
+  }
+}
+
+type PlannedBatches = ReturnType<ReturnType<typeof planner>>
+
+/** Each call of the result parses the body anew. That costs less than to hold the records of all batches, at 300 bytes each. */
+function planner(exchange: Exchange, { partition, options }: LinesTarget, rules: LineRules) {
+  const { service, account, body, outgoing } = exchange
+  const { topic } = rules
+  const key = options.idempotency?.kind === 'key' ? options.idempotency : undefined
+  // The lines without a key stay together, and a retry finds them.
+  const free = partition ?? (key === undefined ? service.sticky.next(topic) : partitionOfKey(topic, key.key))
+  const cost = Math.min(body.length * SHORT_LINE_WEIGHT, LINE_BATCH_BYTES)
+  return async function* () {
+    const batches = lineBatches(body, rules)
+    for (let index = 0; ; index++) {
+      await service.unpackTurns.enter(cost, account.turn)
+      if (outgoing.destroyed) throw new ClientGone('The client went away before its lines were stored.')
+      const { value: batch, done } = batches.next()
+      if (done === true) return
+      const records = batch.drafts.map((draft) => ({
+        draft,
+        partition: draft.key === undefined ? free : partition,
+      }))
+      // A partition remembers one batch for each key. Clients cannot choose these keys, because they contain spaces.
+      const idempotency = key && { ...key, key: `lines ${hash('sha256', key.key, 'base64url')} ${index}` }
+      yield { ...batch, plan: planAppend(exchange, topic, records, { ...options, idempotency }) }
+    }
+  }
+}
+
+/** Finds the request's own faults before anything is stored, and charges each batch like a request. */
+async function checkAll(
+  { meter }: Exchange,
+  batches: PlannedBatches,
+  { context }: LineRules,
+  { admitted }: ProduceRequest,
+): Promise<void> {
+  const inheritedBytes = context === undefined ? 0 : contextBytes(context)
+  const countMax = Math.min(LINES_MAX, Math.floor(INHERITED_BYTES_MAX / inheritedBytes))
+  let [count, largestBytes] = [0, 0]
+  for await (const { drafts, byteCount } of batches) {
+    if (count > 0) meter.pay('requestsPerSecond', 1)
+    meter.pay('produceBytesPerSecond', drafts.length * inheritedBytes)
+    largestBytes = Math.max(largestBytes, byteCount + drafts.length * inheritedBytes)
+    if ((count += drafts.length) <= countMax) continue
+    const reason =
+      countMax < LINES_MAX ? `, each of which would inherit ${inheritedBytes} bytes of headers` : ''
+    throw new SynodError('batch-too-large', `The body has more than ${countMax} lines${reason}.`, {
+      hint: FEWER_LINES_HINT,
+    })
+  }
+  admitted.resize(largestBytes)
+}
+
+async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: LinesOutcome): Promise<void> {
+  const errors: unknown[] = []
+  for (const each of await write.append(plan))
+    if (each.receipt === undefined) errors.push(each.error)
+    else {
+      outcome.stored += each.part.drafts.length
+      if (!each.receipt.duplicate) outcome.newCount += each.part.drafts.length
+    }
+  if (errors.length > 0) throw errors.find(mayHaveStored) ?? errors[0]
+}
+
+function mayHaveStored(error: unknown): boolean {
+  return !(error instanceof SynodError) || ERRORS[error.code].sideEffects === 'possible'
+}
+
+/** Every shipper retries after 503. Some drop their lines after 507 or 504, and most after 409. */
+function forShippers(error: SynodError, stored: number): SynodError {
+  const status = HTTP_STATUS[error.code]
+  const mayPass = status >= 500 || WORTH_WAITING.includes(error.code)
+  return mayPass || stored > 0 ? new RestatedError(error, mayPass ? 503 : status, stored) : error
+}

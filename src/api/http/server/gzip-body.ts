@@ -1,0 +1,56 @@
+import { promisify } from 'node:util'
+import { gunzip } from 'node:zlib'
+
+import { SynodError } from '../../../base/errors.ts'
+import { ClientGone } from '../../service/caller.ts'
+import { FEWER_LINES_HINT, type Body } from './body-reader.ts'
+import type { Exchange } from './context.ts'
+
+/** Each chunk of output is one trip to the thread pool. */
+const CHUNK_BYTES = 256 * 1024
+
+/**
+ * Decompresses a body, and raises its claim. It runs outside the event loop, and one at a time, because the disk needs the same
+ * threads. The caller pays for what the body grows by, and for the most that it could have grown if it is invalid.
+ * Errors: 'batch-too-large', 'malformed-request', 'overloaded', 'rate-limited', ClientGone.
+ */
+export function gunzipBody(
+  { service, meter, options, outgoing }: Exchange,
+  { bytes, claim }: Body,
+): Promise<Buffer> {
+  const { linesBytesMax: bytesMax } = options
+  const checkClient = (): void => {
+    if (outgoing.destroyed) throw new ClientGone('The client went away before its body was decompressed.')
+  }
+  return service.queues.decompressions.run(meter.holder, async () => {
+    checkClient()
+    // All waiting bodies were admitted before any of them had been paid for.
+    meter.check('produceBytesPerSecond')
+    const result = await promisify(gunzip)(bytes, {
+      maxOutputLength: bytesMax,
+      chunkSize: CHUNK_BYTES,
+    }).catch((error: NodeJS.ErrnoException) => {
+      meter.pay('produceBytesPerSecond', bytesMax - bytes.length)
+      throw error.code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(bytesMax) : undecodable(error)
+    })
+    meter.pay('produceBytesPerSecond', Math.max(0, result.length - bytes.length))
+    checkClient()
+    // A short result is a view of a whole chunk.
+    const plain = result.length < result.buffer.byteLength / 2 ? Buffer.from(result) : result
+    if (claim.take(plain.length)) return plain
+    throw claim.pool.overloaded()
+  })
+}
+
+function tooLarge(bytesMax: number): SynodError {
+  return new SynodError('batch-too-large', `The body decompresses to more than ${bytesMax} bytes.`, {
+    hint: FEWER_LINES_HINT,
+    facts: { bytesMax },
+  })
+}
+
+function undecodable({ message }: Error): SynodError {
+  return new SynodError('malformed-request', `The body is not valid gzip: ${message}.`, {
+    hint: 'Send a compressed file with curl --data-binary @file.gz, and a plain one without Content-Encoding.',
+  })
+}
