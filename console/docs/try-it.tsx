@@ -26,6 +26,7 @@ const HARMLESS = [
   'produceRecord',
   'produceBatch',
   'ingestRecords',
+  'produceLines',
   'createTopic',
   'createToken',
   'createTicket',

@@ -45,7 +45,10 @@ test('JSON is split into lines from its first fault on', () => {
 
 test('no body loses anything but separators', () => {
   const withoutSeparators = (text: string) => text.replaceAll(/[\s[\],]/g, '')
-  const body = fc.string({ unit: fc.constantFrom(...'[]{}",:\\ \r\n1aé', '"a"', 'true'), size: 'medium' })
+  const body = fc.string({
+    unit: fc.constantFrom(...'[]{}",:\\ \r\n1aé'.split(''), '"a"', 'true'),
+    size: 'medium',
+  })
   fc.assert(
     fc.property(body, fc.constantFrom<LinesFormat>('json', 'text'), (text, format) => {
       assert.equal(withoutSeparators(split(text, format).join('')), withoutSeparators(text))
