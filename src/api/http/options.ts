@@ -41,7 +41,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   trustedProxies: [] as readonly string[],
   /** The body of one produce request. */
   requestBytesMax: 4 * MIB,
-  /** A body of plain lines, also after decompression. Vector sends up to 10 MB unless it is told otherwise. */
+  /** A body of plain lines, also after decompression. Vector sends up to 10 MB by default. */
   linesBytesMax: 10 * MIB,
   /** The body of an admin request. */
   adminBytesMax: 64 * 1024,

@@ -53,6 +53,21 @@ test('the snippets of docs/selecting.md work as written', { skip: without }, asy
   await reader.stop()
 })
 
+test('docs/shippers.md, docs/traces.md and ship.sh work as written', { skip: without }, async (t) => {
+  const snippets = ['shippers', 'traces'].flatMap((page) =>
+    snippetsOf(readFileSync(`docs/${page}.md`, 'utf8'), ['sh']),
+  )
+  assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  reader.have('ship.sh', readFileSync('examples/curl/ship.sh', 'utf8'))
+  const code = `seq 12000 > long.log && sh ship.sh long.log >/dev/null && sh ship.sh long.log
+curl 'localhost:8080/v1/topics/logs/partitions/0/records?from=latest'\n`
+  const shown = '{"stored":10000,"splitLines":0}\n{"stored":2000,"splitLines":0}\n{…"highWatermark":12004…}'
+  await reader.follow({ language: 'sh', code, line: 1, shown })
+  await reader.stop()
+})
+
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
   const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)

@@ -10,6 +10,7 @@ import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithPrometheus } from './prometheus/check.ts'
 import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
+import { SHIPPER_CHECKS } from './shippers/checks.ts'
 import { checkTls } from './tls/check.ts'
 
 const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
@@ -22,6 +23,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   tls: checkTls,
   jws: checkWithJwsVectors,
   gitleaks: checkWithGitleaks,
+  ...SHIPPER_CHECKS,
   ...KAFKA_CHECKS,
 }
 

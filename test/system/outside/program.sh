@@ -15,6 +15,7 @@ case $name in
   certutil) debian=libnss3-tools ;;
   dpkg-deb) debian=dpkg ;;
   promtool) debian=prometheus ;;
+  syslog-ng) debian='syslog-ng-core syslog-ng-mod-http syslog-ng-mod-rdkafka' ;;
   ip) debian=iproute2 ;;
   systemd-analyze) debian=systemd ;;
   systemd-nspawn) debian=systemd-container ;;
@@ -29,6 +30,6 @@ if [ -n "$conda" ]; then
 elif [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
   reason="Only root can install it; on Debian: apt-get install $debian."
 elif ! command -v "$name" >/dev/null; then
-  { apt-get update -qq && apt-get install -qq -y --no-install-recommends "$debian"; } >&2 || true
+  { apt-get update -qq && apt-get install -qq -y --no-install-recommends $debian; } >&2 || true
 fi
 command -v "$name" || { echo "It needs $name on the PATH. $reason"; exit 69; }

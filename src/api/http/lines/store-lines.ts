@@ -75,7 +75,7 @@ export async function storeLines(exchange: Exchange, target: LinesTarget): Promi
 
 type PlannedBatches = ReturnType<ReturnType<typeof planner>>
 
-/** Each call of the result parses the body anew. That costs less than to hold the records of all batches, at 300 bytes each. */
+/** Each call of the result parses the body again. That costs less than to hold the records of all batches, at 300 bytes each. */
 function planner(exchange: Exchange, { partition, options }: LinesTarget, rules: LineRules) {
   const { service, account, body, outgoing } = exchange
   const { topic } = rules

@@ -215,7 +215,7 @@ const SEVERAL_VALUES: Readonly<Record<JsonSource, string>> = {
   line: 'Several records are on one line. curl -d removes line breaks: use curl --data-binary @file.',
   body: 'The body has several JSON values, but one is expected. Send lines of records to …/ingest, with curl --data-binary @file.',
   value:
-    'The body has several JSON values, but a record has one. Send lines of records to …/ingest, with curl --data-binary @file.',
+    'The body has several JSON values, but a record has one. Send one value per line to …/lines, with curl --data-binary @file.',
 }
 const OTHERWISE: Readonly<Record<JsonSource, string>> = {
   line: 'Each line must be one whole record, such as {"text":"hello"}. `jq -c .` puts indented JSON on one line.',
