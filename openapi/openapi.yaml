@@ -38,7 +38,7 @@ components:
   responses:
     Problem:
       description: |-
-        An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
+        An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result, and that `produceLines` has 503 for every error that may pass:
 
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
@@ -3148,6 +3148,18 @@ components:
       required:
         - records
       additionalProperties: false
+    LinesReceipt:
+      type: object
+      properties:
+        stored:
+          type: integer
+          description: The number of records.
+        splitLines:
+          type: integer
+          description: The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
+      required:
+        - stored
+        - splitLines
     Transaction:
       type: object
       properties:
@@ -6952,16 +6964,6 @@ components:
       description: The maximum number of items.
       name: limit
       in: query
-    broker-path:
-      schema:
-        type: string
-        pattern: ^\d{1,5}$
-        description: The id of a broker.
-        example: "1"
-      required: true
-      description: The id of a broker.
-      name: broker
-      in: path
     acks-query:
       schema:
         type: string
@@ -6974,6 +6976,16 @@ components:
       description: "`all` waits for every in-sync replica, in addition to a majority."
       name: acks
       in: query
+    broker-path:
+      schema:
+        type: string
+        pattern: ^\d{1,5}$
+        description: The id of a broker.
+        example: "1"
+      required: true
+      description: The id of a broker.
+      name: broker
+      in: path
     idempotency-key-header:
       schema:
         type: string
@@ -8000,6 +8012,94 @@ paths:
           headers:
             Location:
               $ref: "#/components/headers/Location"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/lines:
+    post:
+      operationId: produceLines
+      tags:
+        - records
+      summary: Append plain lines, as log shippers send them
+      description: "Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - key-required
+        - topic-closed
+        - topic-read-only
+        - offset-mismatch
+        - key-misplaced
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - batch-too-large
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - schema:
+            type: string
+            maxLength: 256
+            pattern: ^(?:\/(?:[^/~]|~[01])*)+$
+            description: A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.
+          required: false
+          description: A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.
+          name: key
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 99999
+            description: The target partition. By default it is chosen by key, or round-robin.
+          required: false
+          description: The target partition. By default it is chosen by key, or round-robin.
+          name: partition
+          in: query
+        - $ref: "#/components/parameters/acks-query"
+        - schema:
+            type: string
+            pattern: ^[\x21-\x7e]{1,255}$
+            description: Makes retries of this request safe for 10 minutes.
+          required: false
+          description: Makes retries of this request safe for 10 minutes.
+          name: idempotency-key
+          in: header
+      requestBody:
+        description: One value per line.
+        required: true
+        content:
+          application/x-ndjson:
+            schema:
+              type: string
+              example: |
+                {"host":"web-1","message":"started"}
+                {"host":"web-2"}
+      responses:
+        "200":
+          description: An earlier attempt was already stored, or the body has no lines.
+          headers:
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LinesReceipt"
+        "201":
+          description: Stored.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LinesReceipt"
         default:
           $ref: "#/components/responses/Problem"
   /v1/transactions:

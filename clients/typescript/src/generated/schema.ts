@@ -120,6 +120,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/lines": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Append plain lines, as log shippers send them
+         * @description Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        post: operations["produceLines"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/transactions": {
         parameters: {
             query?: never;
@@ -3387,6 +3407,12 @@ export interface components {
         Batch: {
             records: components["schemas"]["RecordInput"][];
         };
+        LinesReceipt: {
+            /** @description The number of records. */
+            stored: number;
+            /** @description The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`. */
+            splitLines: number;
+        };
         Transaction: {
             records?: components["schemas"]["TransactionRecord"][];
             settle?: components["schemas"]["TransactionSettlement"][];
@@ -5667,7 +5693,7 @@ export interface components {
     };
     responses: {
         /**
-         * @description An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
+         * @description An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result, and that `produceLines` has 503 for every error that may pass:
          *
          *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
          *     - 401: `unauthenticated`, `token-expired`
@@ -5717,10 +5743,10 @@ export interface components {
         "read-after-header": string;
         /** @description The maximum number of items. */
         "limit-query": number;
-        /** @description The id of a broker. */
-        "broker-path": string;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
+        /** @description The id of a broker. */
+        "broker-path": string;
         /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
         "idempotency-key-header": string;
         /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
@@ -6287,6 +6313,55 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    produceLines: {
+        parameters: {
+            query?: {
+                /** @description A JSON pointer to the key in each line, such as `/host`. A line without that field has no key. */
+                key?: string;
+                /** @description The target partition. By default it is chosen by key, or round-robin. */
+                partition?: number;
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
+                acks?: components["parameters"]["acks-query"];
+            };
+            header?: {
+                /** @description Makes retries of this request safe for 10 minutes. */
+                "idempotency-key"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        /** @description One value per line. */
+        requestBody: {
+            content: {
+                "application/x-ndjson": string;
+            };
+        };
+        responses: {
+            /** @description An earlier attempt was already stored, or the body has no lines. */
+            200: {
+                headers: {
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LinesReceipt"];
+                };
+            };
+            /** @description Stored. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["LinesReceipt"];
+                };
             };
             default: components["responses"]["Problem"];
         };
