@@ -1,3 +1,4 @@
+import { valueHeaders } from '../api/http/records/value-headers.ts'
 import type { Ports } from '../api/service/ports.ts'
 import type { ClusterSecrets } from '../base/cluster-secrets.ts'
 import { SynodError } from '../base/errors.ts'
@@ -101,7 +102,7 @@ export class Composition {
     this.monitors = buildMonitors(node, config, { seeds: this.membership.seedAddresses, askHello, warn })
     const { disk, fullDisk, seeds } = this.monitors
     const requireWritable = () => seeds.requireWritable()
-    const given = { ...options, audit, disk, fullDisk, askHello, requireWritable }
+    const given = { ...options, audit, disk, fullDisk, askHello, requireWritable, valueHeaders }
     this.services = new ServiceSet(node, given, { audit, cluster: this.#clusterPort() }, () =>
       this.#starting(),
     )

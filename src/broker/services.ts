@@ -9,6 +9,7 @@ import type { MetadataGroup } from '../services/metadata/machine/metadata-group.
 import type { Metadata } from '../services/metadata/machine/metadata.ts'
 import { metadataService } from '../services/metadata/service.ts'
 import { transactionsService } from '../services/transactions/service.ts'
+import { webhooksService } from '../services/webhooks/service.ts'
 import { recoveryService } from './recovery/unsafe-recovery.ts'
 
 /** All services of a broker. Each may use those before it. They start in this order, and stop in reverse. */
@@ -17,6 +18,7 @@ export const SERVICES = [
   metadataService,
   accessService,
   groupsService,
+  webhooksService,
   transactionsService,
   insightService,
   recoveryService,

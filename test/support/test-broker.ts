@@ -229,6 +229,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     allowedOrigins: [],
     anyOriginTopics: [],
     trustedProxies: [],
+    webhooks: { allow: [] },
     produceTimeoutMs: 10_000,
     heartbeatMs: 100,
     suspectMs: 1_000,

@@ -11,6 +11,7 @@ import type { Log } from '../../services/log/port/log.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
 import type { Transactions } from '../../services/transactions/port/transactions.ts'
+import type { Webhooks } from '../../services/webhooks/port/webhooks.ts'
 
 /**
  * Everything that the gateway needs from the broker. Each call works at any broker, which forwards it
@@ -25,6 +26,7 @@ export interface Ports {
   readonly cluster: Cluster
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
+  readonly webhooks: Webhooks
   readonly kafkaGroups: KafkaGroups
   readonly kafkaConsumers: KafkaConsumers
   readonly transactions: Transactions

@@ -11,7 +11,7 @@ import {
   sizeText,
   type MemoryShares,
 } from './memory.ts'
-import { checkEncryption, checkKafka, checkPortsDiffer, checkTls } from './network-rules.ts'
+import { checkEncryption, checkKafka, checkPortsDiffer, checkTls, checkWebhooks } from './network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type ValidSettings } from './schema.ts'
 import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './sentences.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
@@ -193,6 +193,7 @@ function check(settings: ValidSettings, warnings: readonly string[]): BrokerConf
   }
   for (const proxy of settings.trustedProxies.filter((text) => !isNetwork(text)))
     report(`trustedProxies has '${proxy}', which is neither an IP address nor a network such as 10.1.0.0/16.`)
+  checkWebhooks(settings, report)
   checkTls(settings, report)
   checkEncryption(settings, secrets, report)
   checkPortsDiffer(settings, report)

@@ -10,6 +10,8 @@ const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
 const BACKLOG_BYTES_MIN = 32 * MIB
 /** The largest batch of a Kafka producer. */
 const APPEND_QUEUE_BYTES_MIN = 16 * MIB
+/** Twice the largest record. Each request counts as 64 KiB or more, so webhooks have at most 512 busy sockets. */
+const WEBHOOK_BYTES = { min: 16 * MIB, max: 32 * MIB }
 /** A read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
 /** The largest batch must fit into the quarter that holds the newest ones. */
@@ -39,6 +41,8 @@ export interface MemoryShares {
   readonly connectionBytesMax: number
   /** Pipelined requests and unread bodies. Above the limit, the connection is closed. */
   readonly waitingRequestBytesMax: number
+  /** The running requests of webhooks. At the limit, they take turns. */
+  readonly webhookBytesMax: number
   /** A count of readers times their partitions. Above the limit: 'overloaded'. */
   readonly followedPartitionsMax: number
 }
@@ -60,6 +64,7 @@ export function memoryShares(bytes: number): MemoryShares {
     backlogBytesMax: Math.max(bytes / 8, BACKLOG_BYTES_MIN),
     connectionBytesMax: bytes / 4,
     waitingRequestBytesMax: bytes / 32,
+    webhookBytesMax: Math.min(Math.max(bytes / 32, WEBHOOK_BYTES.min), WEBHOOK_BYTES.max),
     followedPartitionsMax: Math.floor(bytes / 8 / READER_BYTES),
   }
 }

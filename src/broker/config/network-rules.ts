@@ -1,6 +1,6 @@
 import { isLoopback } from '../../base/loopback.ts'
 import type { ValidSettings } from './schema.ts'
-import { parseAddress, type ReportProblem, type Seed } from './values.ts'
+import { isNetwork, parseAddress, type ReportProblem, type Seed } from './values.ts'
 
 /** How a connection between brokers is protected: not at all, or by TLS with the cluster secret or with certificates. */
 export type Protection = 'plaintext' | 'secret' | 'certificates'
@@ -94,5 +94,12 @@ export function checkKafka({ kafka: { port, advertised } }: ValidSettings, repor
   if (parseAddress(advertised) === undefined)
     report(
       `kafka.advertised '${advertised}' is not of the form host:port, for example synod-1.example.com:9092.`,
+    )
+}
+
+export function checkWebhooks({ webhooks }: ValidSettings, report: ReportProblem): void {
+  for (const text of webhooks.allow.filter((each) => each !== 'loopback' && !isNetwork(each)))
+    report(
+      `webhooks.allow has '${text}', which is not 'loopback', an IP address, or a network such as 10.1.0.0/16.`,
     )
 }

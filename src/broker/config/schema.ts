@@ -175,6 +175,17 @@ export const SCHEMA = z.strictObject({
     .max(100)
     .default([])
     .describe('Proxies whose X-Forwarded-For names the client, such as 10.0.0.5 or 10.1.0.0/16.'),
+  webhooks: z
+    .strictObject({
+      allow: z
+        .array(z.string())
+        .max(100)
+        .default([])
+        .describe(
+          "Internal addresses that webhooks may call, also without HTTPS, such as 10.1.0.0/16 or 'loopback'.",
+        ),
+    })
+    .prefault({}),
   produceTimeoutMs: z
     .int()
     .min(100)

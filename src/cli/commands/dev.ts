@@ -54,6 +54,7 @@ export function addDev(program: Command, output: Output): void {
     .option('--memory <size>', 'memory budget per broker, such as 512MiB (default: 1GiB)')
     .option('--allowed-origins <list>', 'browser origins to allow in addition to localhost')
     .option('--any-origin-topics <list>', 'topics that every web page may write and read', 'demo')
+    .option('--webhooks-allow <list>', 'internal networks that webhooks may call in addition to localhost')
     .option('--json', 'print JSON lines')
     .option('--no-restart', 'do not restart brokers that exit')
     .action(async (options: DevOptions) => {

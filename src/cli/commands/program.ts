@@ -24,6 +24,10 @@ const COMMANDS: Readonly<
     load: async () => (await light()).addTopic,
   },
   group: { summary: 'inspect and manage consumer groups', load: async () => (await light()).addGroup },
+  webhook: {
+    summary: 'send the records of a topic to a URL',
+    load: async () => (await import('./group/webhook.ts')).addWebhook,
+  },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
     load: async () => (await light()).addPartition,

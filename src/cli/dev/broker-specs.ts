@@ -16,13 +16,14 @@ export interface BrokerOptions {
   readonly memory?: string
   readonly allowedOrigins?: string
   readonly anyOriginTopics: string
+  readonly webhooksAllow?: string
 }
 
 /** The `synod serve` command of each broker. */
 export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
-  { host, memory, allowedOrigins, anyOriginTopics }: BrokerOptions,
+  { host, memory, allowedOrigins, anyOriginTopics, webhooksAllow }: BrokerOptions,
   restartDelayMs: number | undefined,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
@@ -41,6 +42,7 @@ export function brokerSpecs(
       '--seeds': seeds,
       '--dev-restart': String(restartDelayMs ?? 'never'),
       '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
+      '--webhooks-allow': webhooksAllow === undefined ? 'loopback' : `loopback,${webhooksAllow}`,
       '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),
       ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),

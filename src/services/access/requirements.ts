@@ -26,6 +26,7 @@ export const REQUIREMENTS = {
     ['read', 'observe'],
     ['read', 'manage'],
   ],
+  'send-out': [['read', 'manage']],
   'see-transaction': [['join'], ['observe']],
   observe: [['observe']],
   operate: [['operate']],

@@ -31,6 +31,7 @@ import { STATISTICS_ENDPOINTS } from './statistics.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 import { TOPIC_ENDPOINTS } from './topics.ts'
 import { TRANSACTION_ENDPOINT } from './transactions.ts'
+import { WEBHOOK_ENDPOINTS } from './groups/webhooks.ts'
 import { WORKER_ENDPOINTS } from './groups/workers.ts'
 
 // Each document is built on first use.
@@ -56,6 +57,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUP_ENDPOINTS,
   ...GROUP_RECORD_ENDPOINTS,
   ...GROUP_COPY_ENDPOINTS,
+  ...WEBHOOK_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   ...BROKER_ENDPOINTS,
   ...PROBE_ENDPOINTS,

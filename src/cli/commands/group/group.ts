@@ -128,7 +128,7 @@ async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): P
   print(run, group, text + selectionLine(group))
 }
 
-function checkSettings(config: object): void {
+export function checkSettings(config: object): void {
   if ('mode' in config)
     throw new CommandError(EXIT.usage, 'The mode is not a setting. It is fixed when the group is created.', {
       hint: `To create a group: synod group create TOPIC NAME --mode ${String(config.mode)}`,

@@ -99,10 +99,14 @@ function partitionTable({ mode, partitions }: GroupStatus): string {
   return table(['partition', 'next offset', 'high watermark', 'lag', 'leased', 'parked', last], rows)
 }
 
+export function verdictText(verdict: GroupStatus['verdict']): string {
+  return `${COLORS[verdict.level](outColors.bold(`${groupStateText(verdict)}.`))} ${verdict.message}`
+}
+
 /** The verdict, the records behind it, and the commands that help. */
 function* stateLines(group: GroupStatus): Generator<string> {
   const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
-  yield `${COLORS[verdict.level](outColors.bold(`${groupStateText(group.verdict)}.`))} ${verdict.message}`
+  yield verdictText(verdict)
   if (longestRunning !== undefined) {
     const { record, runningMs, holder } = longestRunning
     yield `Running longest: record ${record}, for ${durationText(runningMs)}${holder === undefined ? '' : ` at ${holder}`}.`

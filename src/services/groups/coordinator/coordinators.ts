@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { ignoreExpected } from '../../../base/errors.ts'
 import { notLeader } from '../../../replication/errors.ts'
 import type { Registry } from '../../../replication/hosting/registry.ts'
@@ -18,6 +19,8 @@ const UPGRADE_POLL_MS = 100
 
 /** Keeps one coordinator for each shard that this broker leads. */
 export class Coordinators {
+  /** `change`: `all` may return other coordinators than before. */
+  readonly events = new EventEmitter<{ change: [] }>()
   readonly #host: CoordinatorHost
   readonly #registry: Registry
   readonly #starting = new Map<GroupId, Ticker>()
@@ -61,6 +64,7 @@ export class Coordinators {
       this.#running.set(shardId, new Coordinator(leadership))
       if (shard.machine.level < GROUP_RULES_LEVEL) this.#restartAfter(versions, shard, leadership)
       this.#registry.leaderChanges.wake(shardId)
+      this.events.emit('change')
     })
     this.#starting.set(shardId, attempts)
     attempts.runNow()
@@ -107,6 +111,6 @@ export class Coordinators {
     this.#starting.get(shardId)?.stop()
     this.#starting.delete(shardId)
     this.#running.get(shardId)?.leadership.end()
-    this.#running.delete(shardId)
+    if (this.#running.delete(shardId)) this.events.emit('change')
   }
 }

@@ -14,3 +14,15 @@ export function isGroupName(name: string): boolean {
     new TextEncoder().encode(name).length <= GROUP_NAME_BYTES_MAX
   )
 }
+
+/** A grant such as `join:*` does not cover names with the reserved prefix, so no worker takes a webhook's records by accident. */
+const WEBHOOK_GROUP_PREFIX = '_synod.webhook.'
+
+/** The name of the group that holds the position of this webhook. */
+export function webhookGroup(webhook: string): string {
+  return WEBHOOK_GROUP_PREFIX + webhook
+}
+
+export function isWebhookGroup(name: string): boolean {
+  return name.startsWith(WEBHOOK_GROUP_PREFIX)
+}

@@ -14,6 +14,7 @@ import { MOVE_COMMANDS } from './commands/move-commands.ts'
 import { OPERATION_COMMANDS } from './commands/operation-commands.ts'
 import { REPLACEMENT_COMMANDS } from './commands/replacement-commands.ts'
 import { TOPIC_COMMANDS } from './commands/topic-commands.ts'
+import { WEBHOOK_COMMANDS } from './commands/webhook-commands.ts'
 import { rejectWith, type CommandProblem, type MetadataApplied } from './outcomes.ts'
 import type { AccessTable } from './tables/access-table.ts'
 import type { Tables } from './tables/tables.ts'
@@ -30,6 +31,7 @@ export const COMMANDS = [
   ...REPLACEMENT_COMMANDS,
   ...ERASURE_COMMANDS,
   ...ACCESS_COMMANDS,
+  ...WEBHOOK_COMMANDS,
 ]
 
 /** What the metadata's log stores. */

@@ -26,7 +26,7 @@ import type { FormerRequest } from './tables/request-history.ts'
 import { Tables } from './tables/tables.ts'
 import type { AssignedLoad } from './tables/topic-table.ts'
 
-/** The cluster's topics, brokers, operations, keys and issuers, as a deterministic state machine. */
+/** The cluster's topics, brokers, operations, keys, issuers and webhooks, as a deterministic state machine. */
 export class Metadata implements StateMachine<MetadataApplied> {
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
@@ -63,6 +63,11 @@ export class Metadata implements StateMachine<MetadataApplied> {
 
   get access(): Pick<AccessTable, 'isEmpty' | 'key' | 'keyByHash' | 'keys' | 'issuers'> {
     return this.#tables.access
+  }
+
+  /** By `webhookKey`. */
+  get webhooks(): Pick<Tables['webhooks'], 'size' | 'get' | 'values'> {
+    return this.#tables.webhooks
   }
 
   get partitionCount(): number {
@@ -227,6 +232,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
 function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
   const credentialsOf = ({ access }: Tables) => [access.keys(), access.issuers()]
   if (!isDeepStrictEqual(credentialsOf(before), credentialsOf(after))) yield { kind: 'access-changed' }
+  if (before.webhooks.size + after.webhooks.size > 0) yield { kind: 'webhooks-changed' }
   for (const topic of before.topics.all()) {
     if (after.topics.get(topic.name)?.topic.id !== topic.id)
       yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }

@@ -15,7 +15,7 @@ export interface CommandProblem {
 
 /** What the sender of a command learns. It travels between brokers of different versions: never rename a field. */
 export interface CommandResult {
-  /** The topic or issuer is new. */
+  /** The topic, issuer or webhook is new. */
   readonly created?: boolean
   /** Identifies the topic, because another one may have its name by the time the response arrives. */
   readonly topicId?: TopicId
@@ -40,6 +40,7 @@ export type MetadataOutcome =
 export type MetadataEvent =
   | { readonly kind: 'cluster-formed'; readonly clusterId: string }
   | { readonly kind: 'access-changed' }
+  | { readonly kind: 'webhooks-changed' }
   | { readonly kind: 'broker-changed'; readonly broker: Member }
   /** An unsafe recovery or the replacement of a store has finished. */
   | { readonly kind: 'store-recovered'; readonly operation: Operation }

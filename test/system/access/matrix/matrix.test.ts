@@ -17,6 +17,7 @@ const NAMES: Readonly<Record<string, string>> = {
   topic: 'orders',
   group: 'mailer',
   member: 'm',
+  webhook: 'shop',
   partition: '0',
   offset: '0',
   broker: '99',

@@ -51,7 +51,7 @@ const verdictSchema = z
     message: z.string().describe('What is going on, and what to do. The wording may change.'),
   })
   .openapi('GroupVerdict')
-const progressShape = {
+export const progressShape = {
   verdict: verdictSchema,
   lag: count(
     'Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.',

@@ -1,4 +1,5 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
+import { isWebhookGroup } from '../../port/name.ts'
 import type { GroupConfig } from '../../port/settings.ts'
 import {
   GROUP_STATES,
@@ -93,7 +94,7 @@ const RULES: readonly Rule[] = [
     'no-workers',
     // Recent attempts excuse an absence only while records are fresh, or while the pace of a backlog says more.
     (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
-    (facts) => `${behind(facts)} No worker is asking for records.`,
+    (facts) => `${behind(facts)} ${absence(facts)}`,
   ],
   [
     'stalled',
@@ -169,7 +170,7 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
-  if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
+  if ((state === 'behind' || state === 'catching-up') && isUnattended(facts) && !isWebhookGroup(facts.name))
     yield 'No worker is asking for records at the moment.'
   if (facts.undecidedPartitions)
     yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
@@ -226,11 +227,18 @@ function remedy(facts: Facts): string {
   const limit = limitText(facts)
   if (limit !== undefined) return limit
   if (lately.failed > lately.done * RATE_NOISE) return 'Many attempts fail, so look at their errors first.'
+  if (isWebhookGroup(facts.name)) return 'Make the receiver faster.'
   if (mode === 'ordered' && (members >= partitionCount || idleFetches > 0))
     return 'A partition has one worker at a time, so further workers would not help.'
   return idleFetches > 0
     ? 'Some workers are idle, so further ones would not help.'
     : 'Add workers, or make them faster.'
+}
+
+function absence({ name }: Facts): string {
+  return isWebhookGroup(name)
+    ? 'No request is running: the webhook waits after failures or at a limit, or only its group is left.'
+    : 'No worker is asking for records.'
 }
 
 function stuckText({ stuck }: Facts): string {
@@ -271,7 +279,7 @@ function upToDateText(facts: Facts): string {
   if (rates?.done && !facts.hasSelection)
     return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
   const text = lag === 0 ? behind(facts) : `${count(lag, 'record has', 'records have')} only just arrived.`
-  return `${text}${hasWorkers(facts) ? '' : ' No worker is asking for records.'}`
+  return `${text}${hasWorkers(facts) || isWebhookGroup(facts.name) ? '' : ' No worker is asking for records.'}`
 }
 
 function behind({ lag, topic }: Facts): string {

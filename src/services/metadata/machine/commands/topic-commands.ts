@@ -12,6 +12,7 @@ import {
   type PartitionPlacement,
   type Topic,
 } from '../../../../base/topic.ts'
+import { webhookKey } from '../../port/webhook.ts'
 import { doneWith, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 import type { TopicEntry } from '../tables/topic-table.ts'
@@ -215,7 +216,11 @@ const deleteTopic = defineCommand({
     rememberAlteration(entry, tables)
     tables.topics.delete(name)
     const groups = topic.partitions.map((placement) => placement.group)
-    return doneWith({ topicId: topic.id }, [{ kind: 'topic-deleted', topic, groups }])
+    const events: MetadataEvent[] = [{ kind: 'topic-deleted', topic, groups }]
+    const webhooks = [...tables.webhooks.values()].filter((webhook) => webhook.topic === name)
+    for (const webhook of webhooks) tables.webhooks.delete(webhookKey(webhook))
+    if (webhooks.length > 0) events.push({ kind: 'webhooks-changed' })
+    return doneWith({ topicId: topic.id }, events)
   },
 })
 

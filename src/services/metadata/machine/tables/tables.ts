@@ -2,6 +2,7 @@ import type { BrokerId } from '../../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../../base/topic.ts'
 import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
+import { webhookKey, type Webhook } from '../../port/webhook.ts'
 import { AccessTable } from './access-table.ts'
 import { JsonTable } from './json-table.ts'
 import { MemberTable } from './member-table.ts'
@@ -46,7 +47,8 @@ export class Tables {
   readonly operations = new OperationTable()
   readonly formerRequests = new FormerRequests()
   readonly access = new AccessTable()
-  /** Tags 1 to 7 are taken. The cluster comes first, because its row holds the feature level. */
+  readonly webhooks = new JsonTable<string, Webhook>({ tag: 8, keyOf: webhookKey })
+  /** Tags 1 to 8 are taken. The cluster comes first, because its row holds the feature level. */
   readonly all = [
     this.#cluster,
     this.members,
@@ -55,6 +57,7 @@ export class Tables {
     this.topics,
     this.access.keyTable,
     this.access.issuerTable,
+    this.webhooks,
   ]
 
   get cluster(): ClusterEntry {

@@ -1,0 +1,129 @@
+// The rules for webhooks. A webhook is a definition and a consumer group, and these functions keep the two together.
+import { hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
+import { authorOf, groupOf } from '../../../services/access/principal.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import type { GroupRef } from '../../../services/groups/port/groups.ts'
+import { webhookGroup } from '../../../services/groups/port/name.ts'
+import type { GroupConfig } from '../../../services/groups/port/settings.ts'
+import { GROUP_STATES, type GroupStatus, type GroupVerdict } from '../../../services/groups/port/status.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
+import { webhookKey } from '../../../services/metadata/port/webhook.ts'
+import {
+  WEBHOOK_GROUP_CONFIG,
+  type WebhookInfo,
+  type WebhookRef,
+  type WebhookSpec,
+} from '../../../services/webhooks/port/webhooks.ts'
+import type { Caller } from '../caller.ts'
+import { findTopic } from '../topics.ts'
+import { resolvePositions } from './lookup.ts'
+
+/** `group` is undefined if it is missing or cannot be reached. */
+interface WebhookStatus {
+  readonly verdict: GroupVerdict
+  readonly group: GroupStatus | undefined
+  /** The most frequent reason among the records that wait for a retry, or else among the parked ones. */
+  readonly failure: string | undefined
+}
+
+interface WebhookChange extends Omit<WebhookSpec, 'owner'> {
+  readonly from: string | undefined
+  readonly selection: Selection | undefined
+  readonly config: Partial<GroupConfig>
+}
+
+/** For a caller that has been authorized. This broker then knows all earlier changes of webhooks. Errors: those of `findTopic`. */
+export async function findWebhookRef(
+  caller: Caller,
+  names: { readonly topic: string; readonly webhook: string },
+): Promise<WebhookRef> {
+  return { topic: await findTopic(caller, names.topic, { linearizable: true }), name: names.webhook }
+}
+
+/**
+ * Creates or replaces a webhook, and resolves with its secret if it is new. It adopts a group that exists already.
+ * Errors: those of `Webhooks.check`, `resolvePositions`, `ConsumerGroups.create` and `ConsumerGroups.alter`.
+ */
+export async function putWebhook(
+  caller: Caller,
+  ref: WebhookRef,
+  change: WebhookChange,
+): Promise<string | undefined> {
+  const { ports, principal } = caller
+  const { from, selection, config, ...receiver } = change
+  const owner = {
+    id: principal.id,
+    group: groupOf(principal),
+    readBytesPerSecond: principal.limits.readBytesPerSecond,
+  }
+  const [spec, by, group] = [{ ...receiver, owner }, authorOf(principal), groupRefOf(caller, ref)]
+  await ports.webhooks.check(ref, spec, by)
+  const existing = await ports.groups.find(group)
+  const starts = existing?.positions ?? (await resolvePositions(caller, ref.topic, from ?? 'latest'))
+  // For an existing group, this only compares the mode and the selection.
+  const initial = existing === undefined ? { ...WEBHOOK_GROUP_CONFIG, ...config } : {}
+  await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial })
+  if (existing !== undefined && Object.keys(config).length > 0)
+    await ports.groups.alter(group, { config }, undefined)
+  const secret = await ports.webhooks.put(ref, spec, by)
+  await ports.topics.propagate()
+  return secret
+}
+
+/** The group goes first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
+export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<void> {
+  const { webhooks, groups, topics } = caller.ports
+  webhooks.get(ref)
+  await groups.delete(groupRefOf(caller, ref), undefined).catch((error: unknown) => {
+    if (!hasCode(error, 'group-not-found')) throw error
+  })
+  await webhooks.delete(ref, authorOf(caller.principal))
+  await topics.propagate()
+}
+
+/** The webhooks that the caller may manage, after the `webhookKey` `after`. */
+export function visibleWebhooks(caller: Caller, topic: string | undefined, after: string): WebhookInfo[] {
+  const all = caller.ports.webhooks.list()
+  caller.meter.payScan(all.length)
+  return all.filter(
+    (each) =>
+      webhookKey(each) > after &&
+      each.topic === (topic ?? each.topic) &&
+      permits(caller.principal.grants, 'manage', { topic: each.topic }),
+  )
+}
+
+/** It reports errors in the verdict, so that a response with a new secret is never lost to one. */
+export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promise<WebhookStatus> {
+  const { ports, meter, principal } = caller
+  try {
+    const topic = await findTopic(caller, webhook.topic)
+    const ref = groupRefOf(caller, { topic, name: webhook.name })
+    meter.payPartitions(topic.partitions.length)
+    const group = await ports.groups.describe(ref)
+    // A response can quote the record, so only those who may read the topic see it.
+    const hasFailure =
+      group.waiting + group.parked > 0 && permits(principal.grants, 'read', { topic: topic.name })
+    const reasonAmong = async (state: 'waiting' | 'parked') => {
+      const { errors, open } = await ports.groups.errors(ref, state)
+      meter.payScan(open)
+      return errors.find(({ reason }) => reason !== undefined)?.reason
+    }
+    const failure = hasFailure ? ((await reasonAmong('waiting')) ?? (await reasonAmong('parked'))) : undefined
+    return { verdict: group.verdict, group, failure }
+  } catch (error) {
+    ignoreExpected(error)
+    const [state, message] = hasCode(error, 'group-not-found')
+      ? ([
+          'blocked',
+          'Its consumer group was deleted, so it sends nothing. Put the webhook again, or delete it.',
+        ] as const)
+      : (['unknown', (error as SynodError).message] as const)
+    const verdict = { state, level: GROUP_STATES[state].level, message }
+    return { verdict, group: undefined, failure: undefined }
+  }
+}
+
+function groupRefOf({ meter }: Caller, { topic, name }: WebhookRef): GroupRef {
+  return { topic, name: webhookGroup(name), holder: meter.holder }
+}

@@ -1,0 +1,224 @@
+import { InvalidArgumentError, type Command } from 'commander'
+import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
+import { webhookGroup } from '../../../services/groups/port/name.ts'
+import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
+import { checkedSegment, groupPath, groupStateText, whichCluster } from '../../client/calls.ts'
+import { dataOf, given } from '../../client/cluster-client.ts'
+import { variable } from '../../client/credentials.ts'
+import { withHint } from '../../client/errors.ts'
+import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
+import { parseDuration, POSITIONS, setting } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { outColors, type Output } from '../../process/output.ts'
+import { countText, durationText, settingsText, table } from '../../process/text.ts'
+import { withClientOptions, type ClientOptions } from '../options.ts'
+import { checkSettings } from './group.ts'
+import { GROUP_ROUTE, print, type GroupRun } from './subcommands.ts'
+import { numberText, reasonText, selectionLine, verdictText } from './text.ts'
+
+type Webhook = Schemas['Webhook']
+type PutOptions = SelectionOptions &
+  Pick<Schemas['WebhookSpec'], 'from' | 'config'> & { header?: Record<string, string> }
+
+const ROUTE = '/v1/topics/{topic}/webhooks/{webhook}'
+/** Other users of the machine can see the arguments of a command, but not its variables. */
+const SECRET_VARIABLE = 'SYNOD_WEBHOOK_SECRET'
+const SECRET_HELP = `\nTo choose the secret yourself, set ${SECRET_VARIABLE}.`
+const GROUP_HELP = `
+A webhook is a consumer group, so synod group has more for it, such as seek, records and errors:
+  synod group errors TOPIC ${webhookGroup('NAME')}`
+
+export function addWebhook(program: Command, output: Output): void {
+  const parent = program
+    .command('webhook')
+    .description('send the records of a topic to a URL')
+    .addHelpText('after', GROUP_HELP)
+  const add = <Options>(
+    word: string,
+    description: string,
+    action: (run: GroupRun<Options>, third: string) => Promise<void>,
+  ) => {
+    const command = withClientOptions(parent.command(word).description(description))
+    return command
+      .argument('<topic>', 'the name of the topic')
+      .argument('<webhook>', 'the name of the webhook')
+      .action((topic: string, name: string, third: string) =>
+        action({ ...command.opts<GroupRun<Options>>(), topic, name, output }, third).catch(
+          (error: unknown) => {
+            const hint = `To see the webhooks: synod webhook list ${topic}`
+            throw withHint(error, { 'not-found': hint, 'group-not-found': hint })
+          },
+        ),
+      )
+  }
+
+  withClientOptions(parent.command('list').description('list webhooks with their state and lag'))
+    .argument('[topic]', 'only the webhooks of this topic')
+    .action((topic: string | undefined, options: ClientOptions) => list(topic, options, output))
+  add('show', 'show the state and the settings of a webhook', show)
+  withSelectionOptions(add('put', 'create a webhook, or replace its URL and headers', put))
+    .argument('<url>', 'where to send the records')
+    .option('--header <name:value>', 'a header for every request; can be repeated', header)
+    .option('--from <position>', `where to start: ${POSITIONS} (default: latest)`)
+    .option('--config <name=value>', 'a setting of its group, such as timeoutMs=5s; can be repeated', setting)
+    .addHelpText('after', SECRET_HELP)
+  add('test', 'send a signed request without a record', sendTest)
+  add('rotate', 'give a webhook a new secret', rotate)
+    .option(
+      '--grace <duration>',
+      'how long the former secrets also sign; 0 after a leak (default: 24h)',
+      duration,
+    )
+    .addHelpText('after', SECRET_HELP)
+  add('pause', 'stop sending records', (run: GroupRun) => setPaused(run, true))
+  add('resume', 'continue sending records', (run: GroupRun) => setPaused(run, false))
+  add('replay', 'send all parked records again, and the waiting ones now', replay)
+  add('delete', 'delete a webhook and its position', remove).option('--yes', 'confirm the deletion')
+}
+
+function header(text: string, before: Record<string, string> = {}): Record<string, string> {
+  const [, name, value = ''] = /^([^:\s]+):(.*)$/.exec(text) ?? []
+  if (name === undefined) throw new InvalidArgumentError("Write it as 'Name: value'.")
+  return { ...before, [name]: value.trim() }
+}
+
+function duration(text: string): number {
+  const ms = parseDuration(text)
+  if (ms === undefined) throw new InvalidArgumentError('Write a duration such as 30m, 24h or 0.')
+  return ms
+}
+
+function paramsOf({ topic, name }: GroupRun) {
+  if (WEBHOOK_NAME.test(name)) return { path: { topic: checkedSegment(topic), webhook: name } }
+  throw new CommandError(EXIT.usage, `'${name}' is not a valid name.`, { hint: WEBHOOK_NAME_HINT })
+}
+
+function groupParamsOf(run: GroupRun) {
+  return { path: groupPath({ ...run, name: webhookGroup(paramsOf(run).path.webhook) }) }
+}
+
+function title({ topic, name }: GroupRun): string {
+  return `webhook ${name} of ${topic}`
+}
+
+async function list(
+  topic: string | undefined,
+  { cluster, json }: ClientOptions,
+  output: Output,
+): Promise<void> {
+  const load = (query: object) =>
+    topic === undefined
+      ? dataOf(cluster.api.GET('/v1/webhooks', { params: { query } }))
+      : dataOf(
+          cluster.api.GET('/v1/topics/{topic}/webhooks', {
+            params: { path: { topic: checkedSegment(topic) }, query },
+          }),
+        )
+  const webhooks: Webhook[] = []
+  for await (const { items } of pages(load)) webhooks.push(...items)
+  // The path of a URL is often long, and sometimes a credential.
+  const rows = webhooks.map((each) => [
+    each.topic,
+    each.name,
+    groupStateText(each.verdict).toLowerCase(),
+    ...[each.lag, each.parked].map(numberText),
+    new URL(each.url).origin,
+  ])
+  if (json === true) output.line(JSON.stringify({ webhooks }))
+  else if (rows.length > 0)
+    output.line(table(['topic', 'webhook', 'state', 'lag', 'parked', 'receiver'], rows))
+  else output.note(`No webhooks found. To create one: synod webhook put ${topic ?? 'TOPIC'} NAME URL`)
+}
+
+async function show(run: GroupRun): Promise<void> {
+  const webhook = await dataOf(run.cluster.api.GET(ROUTE, { params: paramsOf(run) }))
+  const { topic, name, url, headerNames, formerSecretsUntil, failure, config, parked = 0 } = webhook
+  const lines = [
+    `${outColors.bold(name)}  topic ${topic}  ${url}${selectionLine(webhook)}`,
+    headerNames.length > 0 && `Its own headers: ${headerNames.join(', ')}`,
+    `Its group is ${webhook.group}, and it was last put by ${reasonText(webhook.owner)}.`,
+    formerSecretsUntil !== undefined && `Former secrets also sign until ${formerSecretsUntil}.`,
+    config !== undefined && settingsText(config),
+    `\n${verdictText(webhook.verdict)}`,
+    failure !== undefined && `Why requests have failed: ${reasonText(failure)}`,
+    webhook.paused === true && `To continue: synod webhook resume ${topic} ${name}`,
+    (parked > 0 || failure !== undefined) && `Once the receiver works: synod webhook replay ${topic} ${name}`,
+  ]
+  print(run, webhook, lines.filter((line) => line !== false).join('\n'))
+}
+
+async function put(run: GroupRun<PutOptions>, url: string): Promise<void> {
+  const { topic, name, from, config, header: headers } = run
+  checkSettings(config ?? {})
+  const chosen = chosenSelection(run)
+  const selection =
+    chosen && given({ keys: chosen.key, keyPrefixes: chosen.keyPrefix, filter: chosen.filter })
+  const body = { url, ...given({ headers, from, selection, config, secret: variable(SECRET_VARIABLE) }) }
+  const webhook = await dataOf(run.cluster.api.PUT(ROUTE, { params: paramsOf(run), body }))
+  const own =
+    webhook.headerNames.length === 0
+      ? 'no headers of its own'
+      : `the headers ${webhook.headerNames.join(', ')}`
+  const text =
+    webhook.secret === undefined
+      ? `Replaced ${title(run)}. It keeps its position, and has ${own}.`
+      : `Created ${title(run)}. ${secretText(webhook)}\nTo try it: synod webhook test ${topic} ${name}`
+  print(run, webhook, text)
+}
+
+function secretText({ secret }: Webhook): string {
+  return `The receiver verifies requests with this secret, which is not shown again:\n\n  ${secret}\n`
+}
+
+async function sendTest(run: GroupRun): Promise<void> {
+  const result = await dataOf(run.cluster.api.POST(`${ROUTE}/test`, { params: paramsOf(run) }))
+  if (result.delivered || run.json === true)
+    print(
+      run,
+      result,
+      `The receiver responded with ${result.status} after ${durationText(result.durationMs)}.`,
+    )
+  if (!result.delivered)
+    throw new CommandError(EXIT.refused, `The test has failed. ${reasonText(result.reason ?? '')}`)
+}
+
+async function rotate(run: GroupRun<{ grace?: number }>): Promise<void> {
+  const body = given({ graceMs: run.grace, secret: variable(SECRET_VARIABLE) })
+  const webhook = await dataOf(run.cluster.api.POST(`${ROUTE}/rotate`, { params: paramsOf(run), body }))
+  const until = webhook.formerSecretsUntil
+  const former =
+    until === undefined ? 'No former secret signs any more.' : `Former secrets also sign until ${until}.`
+  print(run, webhook, `${secretText(webhook)}\n${former}`)
+}
+
+async function setPaused(run: GroupRun, paused: boolean): Promise<void> {
+  const group = await dataOf(
+    run.cluster.api.PATCH(GROUP_ROUTE, { params: groupParamsOf(run), body: { paused } }),
+  )
+  print(
+    run,
+    group,
+    paused ? `Paused ${title(run)}. Running requests still finish.` : `Resumed ${title(run)}.`,
+  )
+}
+
+async function replay(run: GroupRun): Promise<void> {
+  const act = async (action: 'replay' | 'retry', state: 'parked' | 'waiting') => {
+    const request = { params: groupParamsOf(run), body: { action, state } }
+    return (await dataOf(run.cluster.api.POST(`${GROUP_ROUTE}/records`, request))).changed
+  }
+  const [retried, replayed] = [await act('retry', 'waiting'), await act('replay', 'parked')]
+  const text = `Sending ${countText(replayed, 'parked record')} and ${countText(retried, 'waiting record')} again.`
+  print(run, { replayed, retried }, text)
+}
+
+async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
+  if (run.yes !== true)
+    throw new CommandError(
+      EXIT.usage,
+      `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its secret and its position.`,
+      { hint: `To confirm, run: synod webhook delete ${run.topic} ${run.name} --yes` },
+    )
+  await run.cluster.api.DELETE(ROUTE, { params: paramsOf(run) })
+  print(run, { deleted: run.name }, `Deleted ${title(run)}.`)
+}

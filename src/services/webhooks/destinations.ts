@@ -1,0 +1,132 @@
+import { lookup, Resolver } from 'node:dns/promises'
+import { isIP } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import ipaddr from 'ipaddr.js'
+import { WorkQueue } from '../../base/pools/work-queue.ts'
+import type { Member } from '../../base/topic.ts'
+
+type Address = ipaddr.IPv4 | ipaddr.IPv6
+type Network = readonly [Address, bits: number]
+
+const LOOPBACK = ['127.0.0.0/8', '::1']
+const NAT64 = ipaddr.parseCIDR('64:ff9b::/96')
+const GLOBAL_IPV6 = ipaddr.parseCIDR('2000::/3')
+/** A connection to an unspecified address reaches this machine. */
+const NEVER = ['unspecified', 'multicast', 'broadcast']
+const DNS = { timeout: 2_000, tries: 2 }
+
+/** The rules forbid this destination, so a retry cannot help until someone changes the URL or the settings. */
+export class ForbiddenDestination extends Error {}
+
+export interface DestinationOptions {
+  /** The setting `webhooks.allow`: addresses, networks, and the word `loopback`. */
+  readonly allow: readonly string[]
+  /** The ports that this broker listens on. Other brokers probably use them too. */
+  readonly ownPorts: readonly (number | undefined)[]
+  readonly brokers: () => readonly Pick<Member, 'internalHost' | 'internalPort' | 'publicUrl' | 'kafka'>[]
+  /** Tests replace the DNS. */
+  readonly resolve?: (host: string, owner: string) => Promise<readonly string[]>
+}
+
+/** Decides which addresses a webhook may connect to. */
+export class Destinations {
+  readonly #options: DestinationOptions
+  readonly #allowed: readonly Network[]
+  readonly #resolve: NonNullable<DestinationOptions['resolve']>
+
+  constructor(options: DestinationOptions) {
+    this.#options = options
+    this.#allowed = options.allow.flatMap((text) => (text === 'loopback' ? LOOPBACK : text)).map(networkIn)
+    this.#resolve = options.resolve ?? nameResolver()
+  }
+
+  /**
+   * The permitted addresses of the URL's host. The caller must connect to one of these, because a second lookup could return
+   * others. Errors: ForbiddenDestination, and those of the DNS.
+   */
+  async addressesOf(url: URL, owner: string): Promise<string[]> {
+    // The URL parser has already turned forms such as 0x7f.1 and 2130706433 into 127.0.0.1.
+    const found = await this.#lookUp(url.hostname.replaceAll(/[[\]]/g, ''), owner)
+    const isBroker = await this.#brokerTest(portOf(url))
+    const problems = found.map((text) => {
+      const address = reachedBy(text)
+      return isBroker(address) ? 'a port of the brokers themselves' : this.#problem(address, url.protocol)
+    })
+    const permitted = found.filter((_, index) => problems[index] === undefined)
+    if (permitted.length > 0) return permitted
+    // The message names no address, or callers could map the internal DNS with it.
+    throw new ForbiddenDestination(`${url.host} is ${problems[0]}.`)
+  }
+
+  #problem(address: Address, protocol: string): string | undefined {
+    const range = address.range()
+    if (NEVER.includes(range)) return 'not the address of a receiver'
+    if (this.#allowed.some((network) => contains(network, address))) return undefined
+    if (range !== 'unicast' || (address.kind() === 'ipv6' && !contains(GLOBAL_IPV6, address)))
+      return 'not a public address, and the brokers’ setting webhooks.allow does not list it'
+    return protocol === 'https:' ? undefined : 'a public address, so the URL must begin with https://'
+  }
+
+  /** Whether a broker listens on this port at an address. */
+  async #brokerTest(port: number): Promise<(address: Address) => boolean> {
+    const brokers = this.#options.brokers()
+    // A public URL without a port names a proxy, which may serve receivers too.
+    const ports = brokers.flatMap((each) => [
+      each.internalPort,
+      each.kafka?.port,
+      +new URL(each.publicUrl).port,
+    ])
+    if (![...ports, ...this.#options.ownPorts].includes(port)) return () => false
+    const hosts = [...new Set(brokers.map(({ internalHost }) => internalHost))]
+    const remote = await Promise.all(hosts.map((host) => this.#lookUp(host, 'brokers').catch(() => [])))
+    const local = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+    const networks = [...LOOPBACK, ...local, ...remote.flat()].map(networkIn)
+    return (address) => networks.some((network) => contains(network, address))
+  }
+
+  async #lookUp(host: string, owner: string): Promise<readonly string[]> {
+    if (isIP(host) !== 0) return [host]
+    return /(?:^|\.)localhost\.?$/.test(host) ? ['127.0.0.1', '::1'] : this.#resolve(host, owner)
+  }
+}
+
+function portOf({ port, protocol }: URL): number {
+  return Number(port || (protocol === 'https:' ? 443 : 80))
+}
+
+/** The IPv4 address that an IPv4-mapped or NAT64 address stands for, or else the address itself. */
+function reachedBy(text: string): Address {
+  // ipaddr.js would read the obsolete form ::1.2.3.4 as a mapped address, which it is not.
+  const address = ipaddr.process(/^::\d+\./.test(text) ? '::' : text)
+  return contains(NAT64, address) ? ipaddr.fromByteArray(address.toByteArray().slice(12)) : address
+}
+
+function networkIn(text: string): Network {
+  if (text.includes('/')) return ipaddr.parseCIDR(text)
+  const address = reachedBy(text)
+  return [address, address.kind() === 'ipv4' ? 32 : 128]
+}
+
+function contains([start, bits]: Network, address: Address): boolean {
+  return address.kind() === start.kind() && address.match(start, bits)
+}
+
+/**
+ * The system's resolver blocks a thread that LevelDB and the lookups of peers need too, for as long as a name server likes. So
+ * it only gets the names that the DNS has denied, such as those in /etc/hosts or below a search domain, and one at a time.
+ */
+function nameResolver(): NonNullable<DestinationOptions['resolve']> {
+  const unit = 'places for lookups of names'
+  const system = new WorkQueue({ name: 'webhook-lookups', unit, capacity: 256, runningMax: 1 })
+  let dns: Resolver | undefined
+  return async (host, owner) => {
+    dns ??= new Resolver(DNS)
+    const answers = await Promise.allSettled([dns.resolve4(host), dns.resolve6(host)])
+    const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+    if (found.length > 0) return found
+    const [{ reason }] = answers as unknown as [{ reason?: NodeJS.ErrnoException }]
+    if (reason?.code === 'ETIMEOUT') throw reason
+    const holder = { group: owner, caller: host, isAdmin: false }
+    return (await system.run(holder, () => lookup(host, { all: true }))).map(({ address }) => address)
+  }
+}

@@ -1,0 +1,97 @@
+import type { WaitSignal } from '../../base/time/light-abort.ts'
+
+/** What a request costs besides its body: a socket with TLS, and the buffers of both. */
+export const REQUEST_BYTES = 64 * 1024
+
+/** To whom a request is charged. */
+export interface RoomUser {
+  readonly owner: string
+  readonly webhook: string
+}
+
+interface Waiter extends RoomUser {
+  readonly bytes: number
+  resolve(giveBack: (() => void) | undefined): void
+}
+
+/**
+ * The memory, and with it the sockets, of all webhook requests of a broker. A request may begin only if more is free than its
+ * owner and its webhook hold. So an owner gets at most half of what the others have left, and one webhook a third.
+ * A `Pool` would evict instead, and receivers that are merely slow would then get the same records for ever.
+ */
+export class RequestRoom {
+  readonly capacity: number
+  readonly #byOwner = new Map<string, number>()
+  readonly #byWebhook = new Map<string, number>()
+  /** By owner, oldest first. Each webhook waits at most once. */
+  readonly #waiting = new Map<string, Set<Waiter>>()
+  #used = 0
+
+  constructor(capacity: number) {
+    this.capacity = capacity
+  }
+
+  get used(): number {
+    return this.#used
+  }
+
+  get waitingCount(): number {
+    return [...this.#waiting.values()].reduce((sum, { size }) => sum + size, 0)
+  }
+
+  /** The most that the user's next request may cost. */
+  spareFor({ owner, webhook }: RoomUser): number {
+    return this.capacity - this.#used - (this.#byOwner.get(owner) ?? 0) - (this.#byWebhook.get(webhook) ?? 0)
+  }
+
+  /** Returns the function that gives the bytes back, or undefined if they do not fit. */
+  take(user: RoomUser, bytes: number): (() => void) | undefined {
+    if (bytes > this.spareFor(user)) return undefined
+    this.#book(user, bytes)
+    return () => {
+      this.#book(user, -bytes)
+      this.#serve()
+    }
+  }
+
+  /** Like `take`, but waits for its turn. Undefined after an abort. */
+  async wait(user: RoomUser, bytes: number, signal: WaitSignal): Promise<(() => void) | undefined> {
+    if (signal.aborted) return undefined
+    if (bytes <= this.spareFor(user)) return this.take(user, bytes)
+    const queue = this.#waiting.get(user.owner) ?? new Set()
+    this.#waiting.set(user.owner, queue)
+    return new Promise((done) => {
+      const resolve = (giveBack?: () => void): void => {
+        signal.removeEventListener('abort', leave)
+        queue.delete(waiter)
+        if (queue.size === 0) this.#waiting.delete(user.owner)
+        done(giveBack)
+      }
+      const leave = () => resolve()
+      const waiter = { ...user, bytes, resolve }
+      queue.add(waiter)
+      signal.addEventListener('abort', leave)
+    })
+  }
+
+  #serve(): void {
+    for (const [owner, queue] of this.#waiting)
+      for (const waiter of queue) {
+        if (this.spareFor({ owner, webhook: '' }) < REQUEST_BYTES) break
+        const giveBack = this.take(waiter, waiter.bytes)
+        if (giveBack !== undefined) waiter.resolve(giveBack)
+      }
+  }
+
+  #book({ owner, webhook }: RoomUser, bytes: number): void {
+    this.#used += bytes
+    add(this.#byOwner, owner, bytes)
+    add(this.#byWebhook, webhook, bytes)
+  }
+}
+
+function add(amounts: Map<string, number>, name: string, bytes: number): void {
+  const amount = (amounts.get(name) ?? 0) + bytes
+  if (amount === 0) amounts.delete(name)
+  else amounts.set(name, amount)
+}

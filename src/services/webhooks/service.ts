@@ -1,0 +1,81 @@
+import type { OutgoingHttpHeaders } from 'node:http'
+import { Ticker } from '../../base/time/ticker.ts'
+import type { Node, RunningService } from '../../replication/node.ts'
+import { UsageTable } from '../access/limits/usage.ts'
+import type { Coordinators } from '../groups/coordinator/coordinators.ts'
+import type { StoredRecord } from '../log/port/record.ts'
+import type { ControllerCalls } from '../metadata/controller-calls.ts'
+import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
+import type { Metadata } from '../metadata/machine/metadata.ts'
+import { Destinations } from './destinations.ts'
+import { WebhookDirectory } from './directory.ts'
+import { requestHeadersOf, signedRequest } from './message.ts'
+import { RequestRoom } from './room.ts'
+import { WebhookSender } from './sender.ts'
+import type { WebhookHost } from './worker.ts'
+import { WebhookWorkers } from './workers.ts'
+
+interface Given {
+  readonly config: Record<'public' | 'management' | 'kafka', { readonly port?: number | undefined }> & {
+    readonly webhooks: { readonly allow: readonly string[] }
+    readonly memory: { readonly webhookBytesMax: number }
+  }
+  readonly requireWritable: () => void
+  /** The HTTP headers of a raw read of this record. */
+  readonly valueHeaders: (partition: number, record: StoredRecord) => OutgoingHttpHeaders
+}
+
+interface Uses {
+  readonly metadataGroup: MetadataGroup
+  readonly controller: ControllerCalls
+  readonly groups: WebhookHost['groups']
+  readonly coordinators: Coordinators
+}
+
+/** Serves the definitions of webhooks, and delivers those whose groups this broker coordinates. */
+export function webhooksService(node: Node<Metadata>, { config, requireWritable, valueHeaders }: Given) {
+  const { clock, logger, metadata, wallMs } = node
+  return ({ metadataGroup, controller, groups, coordinators }: Uses) => {
+    const destinations = new Destinations({
+      allow: config.webhooks.allow,
+      ownPorts: [config.public.port, config.management.port, config.kafka.port],
+      brokers: () => metadata.brokers(),
+    })
+    const sender = new WebhookSender(destinations, node)
+    const host: WebhookHost = {
+      clock,
+      logger,
+      groups,
+      room: new RequestRoom(config.memory.webhookBytesMax),
+      usage: new UsageTable(clock),
+      workerName: `broker-${node.self.broker}`,
+      eventOf: (topic, { partition, record, attempt }) => ({
+        id: `${metadata.clusterId.slice(0, 8)}-${topic.id}-${partition}-${record.offset}`,
+        type: 'synod.record',
+        headers: { ...requestHeadersOf(valueHeaders(partition, record)), 'Record-Attempt': attempt },
+        // The value is a view, which would keep its whole batch in memory.
+        body: Buffer.from(record.value),
+      }),
+      send: (to, event, ...limits) => sender.send(to, signedRequest(to, event, wallMs()), ...limits),
+    }
+    const workers = new WebhookWorkers(host, metadata, coordinators)
+    // Both kinds of events can come by the hundred in one turn.
+    const reconciling = new Ticker(clock, Infinity, () => workers.reconcile())
+    const reconcileSoon = () => void (workers.isNeeded && reconciling.start(0))
+    metadataGroup.events.on('change', ({ kind }) => kind === 'webhooks-changed' && reconcileSoon())
+    coordinators.events.on('change', reconcileSoon)
+    reconcileSoon()
+    return {
+      ports: {
+        webhooks: new WebhookDirectory({ ...node, ...host, controller, destinations, requireWritable }),
+      },
+      provides: {},
+      stop() {
+        reconciling.stop()
+        workers.stop()
+        sender.stop()
+      },
+      describeMetrics: (metrics) => workers.describeMetrics(metrics),
+    } satisfies RunningService
+  }
+}

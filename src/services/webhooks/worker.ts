@@ -1,0 +1,238 @@
+import { ignoreExpected } from '../../base/errors.ts'
+import type { Logger } from '../../base/observability/logger.ts'
+import type { Timers } from '../../base/time/clock.ts'
+import { LightAbort } from '../../base/time/light-abort.ts'
+import type { Topic } from '../../base/topic.ts'
+import { Meter } from '../access/limits/meter.ts'
+import type { UsageTable } from '../access/limits/usage.ts'
+import { UNKNOWN_CALLER } from '../access/principal.ts'
+import type { ConsumerGroups, Fetched, GroupRef, LeasedRecord } from '../groups/port/groups.ts'
+import { webhookGroup } from '../groups/port/name.ts'
+import type { RecordId } from '../groups/port/status.ts'
+import { webhookKey, type Webhook } from '../metadata/port/webhook.ts'
+import { RenewedLease } from './lease.ts'
+import type { WebhookEvent } from './message.ts'
+import { WEBHOOK_GROUP_CONFIG, type WebhookOutcome } from './port/webhooks.ts'
+import { REQUEST_BYTES, type RequestRoom, type RoomUser } from './room.ts'
+
+/** These bound the group's `concurrencyMax` and `timeoutMs`, which anyone who manages the group can raise. */
+const REQUESTS_MAX = 64
+const TIMEOUT_MS_MAX = 120_000
+const FETCH_WAIT_MS = 30_000
+const FETCH_RETRY_MS = 1_000
+/** After this many failures in a row, the worker sends one request at a time. Each further one lengthens the pause between them. */
+const FAILURES_BEFORE_PROBING = 10
+const PROBE_PAUSE_MS = { step: 100, max: 5_000, askedMax: 60_000 }
+
+/** What the workers of a broker share. */
+export interface WebhookHost {
+  readonly clock: Timers
+  readonly logger: Logger
+  readonly groups: Pick<ConsumerGroups, 'fetch' | 'settle' | 'alter'>
+  readonly room: RequestRoom
+  readonly usage: UsageTable
+  readonly workerName: string
+  readonly eventOf: (topic: Topic, leased: LeasedRecord) => WebhookEvent
+  readonly send: (
+    to: Webhook,
+    event: WebhookEvent,
+    timeoutMs: number,
+    signal?: LightAbort,
+  ) => Promise<WebhookOutcome>
+}
+
+/** Fetches the records of one webhook like any other worker of its group, and sends each to the receiver. */
+export class WebhookWorker {
+  /** The service replaces it after each change. */
+  webhook: Webhook
+  readonly topic: Topic
+  readonly #host: WebhookHost
+  readonly #stopped = new LightAbort()
+  readonly #leases = new Set<RenewedLease>()
+  #runningCount = 0
+  #failureCount = 0
+  #probeAtMs = 0
+  /** The cost of a record that was given back for lack of room, or 0. */
+  #missingBytes = 0
+  #wake = (): void => {}
+
+  constructor(host: WebhookHost, topic: Topic, webhook: Webhook) {
+    this.#host = host
+    this.topic = topic
+    this.webhook = webhook
+  }
+
+  get isProbing(): boolean {
+    return this.#failureCount >= FAILURES_BEFORE_PROBING
+  }
+
+  /** Resolves after `stop`, when all requests have ended. It rejects only for a bug. */
+  async run(): Promise<void> {
+    const { clock } = this.#host
+    while (!this.#stopped.aborted) {
+      const meter = this.#meter()
+      const probeInMs = this.isProbing ? this.#probeAtMs - clock.nowMs() : 0
+      const waitMs =
+        this.#freeCount() <= 0 ? Infinity : Math.max(probeInMs, meter.waitMs('readBytesPerSecond'))
+      if (waitMs > 0) await this.#pause(waitMs)
+      else if (!(await this.#fetch().catch(ignoreExpected))) await this.#pause(FETCH_RETRY_MS)
+    }
+    while (this.#leases.size > 0) await new Promise<void>((resolve) => (this.#wake = resolve))
+  }
+
+  /** Fetches no more records. Running requests finish, so that a new coordinator does not have to repeat them. */
+  stop(): void {
+    this.#stopped.abort()
+    this.#wake()
+  }
+
+  /** Like `stop`, but cancels the running requests. */
+  cancel(): void {
+    this.stop()
+    for (const lease of this.#leases) lease.end()
+  }
+
+  async #fetch(): Promise<true> {
+    const { groups, room, workerName } = this.#host
+    const [user, signal] = [this.#user(), this.#stopped]
+    // An idle webhook must hold no room, so it waits for room only after it has seen a record that did not fit.
+    let reserved = this.#missingBytes > 0 ? await room.wait(user, this.#missingBytes, signal) : undefined
+    const reservedBytes = this.#missingBytes
+    const useReserved = (bytes: number) => {
+      const giveBack = bytes <= reservedBytes ? reserved : undefined
+      if (giveBack !== undefined) reserved = undefined
+      return giveBack
+    }
+    this.#missingBytes = 0
+    try {
+      // Each request takes from the free room, and adds to what both its owner and its webhook hold.
+      const spareBytes = Math.max(0, room.spareFor(user) / 3)
+      const fetched = await groups.fetch(this.#group(), {
+        mode: 'queue',
+        worker: workerName,
+        limit: Math.max(1, Math.min(this.#freeCount(), Math.floor(spareBytes / REQUEST_BYTES))),
+        bytesMax: spareBytes,
+        waitMs: reserved === undefined ? FETCH_WAIT_MS : 0,
+        signal,
+      })
+      if (fetched.delivery !== undefined)
+        this.#start(fetched, (bytes) => useReserved(bytes) ?? room.take(this.#user(), bytes))
+      return true
+    } finally {
+      reserved?.()
+    }
+  }
+
+  /** Starts a request for each record that may run now, and gives the others back. */
+  #start(
+    { delivery, leaseMs, records, terms }: Fetched,
+    take: (bytes: number) => (() => void) | undefined,
+  ): void {
+    const { clock, groups, room, eventOf } = this.#host
+    const timeoutMs = Math.min(terms?.timeoutMs ?? WEBHOOK_GROUP_CONFIG.timeoutMs, TIMEOUT_MS_MAX)
+    const lease = new RenewedLease(clock, leaseMs, (settlement) =>
+      groups.settle(this.#group(), { delivery: delivery!, ...settlement }),
+    )
+    const work: Promise<unknown>[] = []
+    const released: RecordId[] = []
+    for (const leased of records) {
+      const id = { partition: leased.partition, offset: leased.record.offset }
+      // The largest record must get its turn in the smallest room too.
+      const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, room.capacity / 2)
+      const mayRun = this.#freeCount() > 0 && !this.#stopped.aborted
+      const giveBack = mayRun ? take(bytes) : undefined
+      if (mayRun && giveBack === undefined) this.#missingBytes ||= bytes
+      if (giveBack === undefined) released.push(id)
+      else work.push(this.#deliver(lease, id, eventOf(this.topic, leased), timeoutMs, giveBack))
+    }
+    if (released.length > 0) work.push(lease.settle({ released }))
+    this.#leases.add(lease)
+    void Promise.all(work).then(() => {
+      lease.end()
+      this.#leases.delete(lease)
+      this.#wake()
+    })
+  }
+
+  async #deliver(
+    lease: RenewedLease,
+    id: RecordId,
+    event: WebhookEvent,
+    timeoutMs: number,
+    giveBack: () => void,
+  ) {
+    this.#runningCount++
+    this.#meter().pay('readBytesPerSecond', event.body.length)
+    const outcome = await this.#host.send(this.webhook, event, timeoutMs, lease.signal)
+    // A request that the broker has cancelled says nothing about the receiver.
+    if (outcome.status !== undefined || !lease.signal.aborted) {
+      this.#count(outcome)
+      const { status, failure: reason, retryAfterMs: delayMs } = outcome
+      if (status === 410) await this.#pauseGroup()
+      await lease.settle(reason === undefined ? { done: [id] } : { failed: [{ ...id, reason, delayMs }] })
+    }
+    giveBack()
+    this.#runningCount--
+    this.#wake()
+  }
+
+  #count({ failure, retryAfterMs = 0 }: WebhookOutcome): void {
+    const { clock, logger } = this.#host
+    const { topic, name: webhook } = this.webhook
+    if (failure === undefined && this.isProbing)
+      logger.info({ topic, webhook }, 'The receiver of a webhook accepts requests again.')
+    this.#failureCount = failure === undefined ? 0 : this.#failureCount + 1
+    if (this.#failureCount === FAILURES_BEFORE_PROBING)
+      logger.warn(
+        { topic, webhook },
+        'The receiver of a webhook keeps failing, so it gets one request at a time. `synod webhook show` says why.',
+      )
+    const { step, max, askedMax } = PROBE_PAUSE_MS
+    const pauseMs = Math.min(max, step * (this.#failureCount - FAILURES_BEFORE_PROBING))
+    this.#probeAtMs = clock.nowMs() + Math.max(pauseMs, Math.min(retryAfterMs, askedMax))
+  }
+
+  /** If this fails, the next 410 tries again. */
+  async #pauseGroup(): Promise<void> {
+    const { groups, logger } = this.#host
+    const { topic, name: webhook } = this.webhook
+    if (await groups.alter(this.#group(), { paused: true }, undefined).catch(ignoreExpected))
+      logger.warn({ topic, webhook }, 'A webhook is paused, because its receiver responded with 410 Gone.')
+  }
+
+  /** Ends early when a request ends, or when the worker stops. */
+  #pause(waitMs: number): Promise<void> {
+    if (this.#stopped.aborted) return Promise.resolve()
+    return new Promise((resolve) => {
+      const timer = waitMs === Infinity ? undefined : this.#host.clock.later(resolve, waitMs)
+      this.#wake = () => {
+        timer?.cancel()
+        resolve()
+      }
+    })
+  }
+
+  #freeCount(): number {
+    return (this.isProbing ? 1 : REQUESTS_MAX) - this.#runningCount
+  }
+
+  #group(): GroupRef {
+    const { owner, name } = this.webhook
+    return {
+      topic: this.topic,
+      name: webhookGroup(name),
+      holder: { group: owner.group, caller: 'webhooks', isAdmin: false },
+    }
+  }
+
+  /** An owner's failing webhooks have a share of their own, so that they cannot crowd out its healthy ones. */
+  #user(): RoomUser {
+    const { group } = this.webhook.owner
+    return { owner: this.#failureCount > 0 ? `failing ${group}` : group, webhook: webhookKey(this.webhook) }
+  }
+
+  #meter(): Meter {
+    const { id, group, readBytesPerSecond } = this.webhook.owner
+    return new Meter(this.#host.usage, { ...UNKNOWN_CALLER, id, limits: { readBytesPerSecond } }, group)
+  }
+}
