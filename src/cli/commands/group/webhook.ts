@@ -187,7 +187,7 @@ async function rotate(run: GroupRun<{ grace?: number }>): Promise<void> {
   const webhook = await dataOf(run.cluster.api.POST(`${ROUTE}/rotate`, { params: paramsOf(run), body }))
   const until = webhook.formerSecretsUntil
   const former =
-    until === undefined ? 'No former secret signs any more.' : `Former secrets also sign until ${until}.`
+    until === undefined ? 'The former secrets no longer sign.' : `Former secrets also sign until ${until}.`
   print(run, webhook, `${secretText(webhook)}\n${former}`)
 }
 

@@ -28,7 +28,7 @@ import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '..
 import { bounded, count, listSchema, selectionSchema, time, topicNameSchema } from '../../api/schemas.ts'
 import { timeText } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { checkedConfig, configChangeSchema, definitionJson, definitionShape } from './admin.ts'
+import { checkedGroupConfig, groupConfigChangeSchema, definitionJson, definitionShape } from './admin.ts'
 import { progressShape } from './status.ts'
 
 const PATH = '/v1/topics/{topic}/webhooks/{webhook}'
@@ -95,7 +95,7 @@ const specSchema = z
         'Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read.',
       ),
     selection: selectionSchema.optional(),
-    config: configChangeSchema.optional(),
+    config: groupConfigChangeSchema.optional(),
   })
   .openapi('WebhookSpec')
 
@@ -118,10 +118,7 @@ const webhookSchema = z
     paused: definitionShape.paused.optional(),
     lag: progressShape.lag.optional(),
     parked: progressShape.parked.optional(),
-    failure: z
-      .string()
-      .optional()
-      .describe('Why most of its unfinished records have failed. It needs the right to read the topic.'),
+    failure: z.string().optional().describe('Why most of its unfinished records have failed.'),
   })
   .openapi('Webhook', {
     description: 'The fields from `selection` on are omitted if its group is unavailable.',
@@ -179,7 +176,7 @@ export const WEBHOOK_ENDPOINTS: readonly Endpoint[] = [
       for (const [name, value] of Object.entries(audited)) c.env.changes?.set(name, value)
       const selection = parseSelection(fields.selection ?? {}, 'invalid-field')
       const ref = await findWebhookRef(c.env, c.req.valid('param'))
-      const config = await checkedConfig(c.env, ref.topic, fields.config)
+      const config = await checkedGroupConfig(c.env, ref.topic, fields.config)
       const secret = await putWebhook(c.env, ref, {
         url,
         headers,
