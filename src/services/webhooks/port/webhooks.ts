@@ -55,7 +55,7 @@ export interface Webhooks {
   check(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<void>
   /** Resolves with the secret if the webhook is new. Errors: 'invalid-config' at a limit, 'topic-not-found'. */
   put(ref: WebhookRef, spec: WebhookSpec, by: Author): Promise<string | undefined>
-  /** Resolves with the new secret. Error: 'not-found'. */
+  /** Resolves with the new secret. Errors: 'not-found', 'invalid-field' for the secret that it has. */
   rotate(
     ref: WebhookRef,
     rotation: { readonly secret?: string | undefined; readonly graceMs?: number | undefined },

@@ -124,7 +124,7 @@ test('the routes of webhooks', async (t) => {
       await api.post(`${path}/test`).expect(200)
       return secrets.map((each) => Number(isSignedBy(each, receiver.requests.at(-1)!))).join('')
     }
-    assert.equal(secret, SECRET)
+    await api.post(`${path}/rotate`).send({ secret: SECRET }).expect(problem('invalid-field'))
     assert.equal(Math.round(((await rotate({})) - Date.now()) / 3_600_000), 24)
     for (let count = 0; count < 4; count++) await rotate({})
     assert.equal(await signers(), '011111')

@@ -332,7 +332,8 @@ async function targetsOf(
 }
 
 export function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
-  return { ...definitionJson(topic.name, group), positions: [...group.positions] }
+  const positions = group.positions.map(({ partition, nextOffset }) => ({ partition, nextOffset }))
+  return { ...definitionJson(topic.name, group), positions }
 }
 
 export function definitionJson(

@@ -51,6 +51,12 @@ const rotateWebhookSecret = defineCommand({
   apply(command, tables) {
     const before = storedWebhook(command, tables)
     if (before === undefined) return rejectWith(webhookMissing(command.name, command.webhook))
+    if (command.secret === before.secret)
+      return rejectWith({
+        code: 'invalid-field',
+        detail: 'The webhook already has this secret.',
+        hint: 'Give another one, or none for a random one.',
+      })
     tables.webhooks.put(rotated(before, command))
     return changed(false)
   },
