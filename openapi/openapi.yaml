@@ -5125,6 +5125,159 @@ components:
         - mode
         - positions
       additionalProperties: false
+    Webhook:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^\w[\w.-]{0,127}$
+          description: The name of a webhook.
+          example: shop
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        url:
+          type: string
+          description: Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`.
+        headerNames:
+          type: array
+          items:
+            type: string
+          description: The names of its own headers.
+        group:
+          type: string
+          pattern: ^(?!\.\.?$|-)[^\x00-\x1f\x7f-\x9f]{1,255}$
+          description: Its consumer group. Pause, resume, seek and replay work through that.
+          example: mailer
+        owner:
+          type: string
+          description: The principal that has last put it.
+        createdAt:
+          type: string
+          format: date-time
+          description: When it was created.
+          example: 2026-01-31T12:00:00.000Z
+        secret:
+          type: string
+          pattern: ^whsec_(?:[A-Za-z0-9+/]{4}){8,21}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
+          description: "Present only once: when the webhook is created, and after a rotation."
+        formerSecretsUntil:
+          type: string
+          format: date-time
+          description: Present while former secrets also sign.
+          example: 2026-01-31T12:00:00.000Z
+        verdict:
+          $ref: "#/components/schemas/GroupVerdict"
+        selection:
+          $ref: "#/components/schemas/Selection"
+        config:
+          $ref: "#/components/schemas/GroupConfig"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+        lag:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
+          format: int64
+        parked:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that have used up their attempts, or that were parked on purpose.
+          format: int64
+        failure:
+          type: string
+          description: Why most of its unfinished records have failed.
+      required:
+        - name
+        - topic
+        - url
+        - headerNames
+        - group
+        - owner
+        - createdAt
+        - verdict
+      description: The fields from `selection` on are omitted if its group is unavailable.
+    WebhookSpec:
+      type: object
+      properties:
+        url:
+          type: string
+          maxLength: 1024
+          description: Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: "Sent with every request, such as `Authorization`. Their values are never returned. Default: none."
+        secret:
+          type: string
+          pattern: ^whsec_(?:[A-Za-z0-9+/]{4}){8,21}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
+          description: "Default: a random one, or the one that the webhook has."
+        from:
+          type: string
+          description: "Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read."
+        selection:
+          $ref: "#/components/schemas/Selection"
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+      required:
+        - url
+      additionalProperties: false
+    WebhookList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Webhook"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    WebhookTest:
+      type: object
+      properties:
+        delivered:
+          type: boolean
+          description: The receiver has responded with a status of 2xx.
+        status:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The status of the response. Omitted if there was none.
+          format: int64
+        reason:
+          type: string
+          description: Why the request counts as failed.
+        durationMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long the request took.
+          format: int64
+      required:
+        - delivered
+        - durationMs
+    WebhookRotation:
+      type: object
+      properties:
+        secret:
+          type: string
+          pattern: ^whsec_(?:[A-Za-z0-9+/]{4}){8,21}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
+          description: "Default: a random one."
+        graceMs:
+          type: integer
+          minimum: 0
+          maximum: 2592000000
+          description: "How long the former secrets also sign. Default: 24 hours. Use 0 after a leak."
+          format: int64
+      additionalProperties: false
     Cluster:
       type: object
       properties:
@@ -7093,6 +7246,16 @@ components:
       description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
       name: ticket
       in: query
+    webhook-path:
+      schema:
+        type: string
+        pattern: ^\w[\w.-]{0,127}$
+        description: The name of a webhook.
+        example: shop
+      required: true
+      description: The name of a webhook.
+      name: webhook
+      in: path
     producer-gaps-header:
       schema:
         type: boolean
@@ -10189,6 +10352,253 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupInfo"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/webhooks/{webhook}:
+    put:
+      operationId: putWebhook
+      tags:
+        - groups
+      summary: Create or replace a webhook
+      description: "The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-config
+        - not-found
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/webhook-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              url: http://localhost:3000/orders
+            schema:
+              $ref: "#/components/schemas/WebhookSpec"
+      responses:
+        "200":
+          description: Replaced.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Webhook"
+        "201":
+          description: Created. Store `secret` now.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Webhook"
+        default:
+          $ref: "#/components/responses/Problem"
+    get:
+      operationId: getWebhook
+      tags:
+        - groups
+      summary: Show a webhook and its state
+      description: "`verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - not-found
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/webhook-path"
+      responses:
+        "200":
+          description: The webhook.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Webhook"
+        default:
+          $ref: "#/components/responses/Problem"
+    delete:
+      operationId: deleteWebhook
+      tags:
+        - groups
+      summary: Delete a webhook and its consumer group
+      description: Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - not-found
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - not-enough-in-sync
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/webhook-path"
+      responses:
+        "204":
+          description: Deleted.
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/webhooks:
+    get:
+      operationId: listWebhooks
+      tags:
+        - groups
+      summary: List the webhooks of all topics
+      description: Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-cursor
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 100
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - $ref: "#/components/parameters/pageToken-query"
+      responses:
+        "200":
+          description: A page of webhooks.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/WebhookList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/webhooks:
+    get:
+      operationId: listTopicWebhooks
+      tags:
+        - groups
+      summary: List the webhooks of a topic
+      description: Sorted by name. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - invalid-cursor
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 100
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - $ref: "#/components/parameters/pageToken-query"
+      responses:
+        "200":
+          description: A page of webhooks.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/WebhookList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/webhooks/{webhook}/test:
+    post:
+      operationId: testWebhook
+      tags:
+        - groups
+      summary: Send a test request to the receiver of a webhook
+      description: "The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - not-found
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/webhook-path"
+      responses:
+        "200":
+          description: How the request has ended, also if it failed.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/WebhookTest"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/webhooks/{webhook}/rotate:
+    post:
+      operationId: rotateWebhookSecret
+      tags:
+        - groups
+      summary: Give a webhook a new secret
+      description: For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - not-found
+        - replica-behind
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - upgrade-unfinished
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/webhook-path"
+      requestBody:
+        required: false
+        content:
+          application/json:
+            example:
+              graceMs: 3600000
+            schema:
+              $ref: "#/components/schemas/WebhookRotation"
+      responses:
+        "200":
+          description: Rotated. Store `secret` now.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Webhook"
         default:
           $ref: "#/components/responses/Problem"
   /v1/cluster:

@@ -772,6 +772,114 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/webhooks/{webhook}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show a webhook and its state
+         * @description `verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`.
+         */
+        get: operations["getWebhook"];
+        /**
+         * Create or replace a webhook
+         * @description The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+         */
+        put: operations["putWebhook"];
+        post?: never;
+        /**
+         * Delete a webhook and its consumer group
+         * @description Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+         */
+        delete: operations["deleteWebhook"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/webhooks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the webhooks of all topics
+         * @description Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+         */
+        get: operations["listWebhooks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/webhooks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the webhooks of a topic
+         * @description Sorted by name. Needs `manage:{topic}`.
+         */
+        get: operations["listTopicWebhooks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/webhooks/{webhook}/test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Send a test request to the receiver of a webhook
+         * @description The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`.
+         */
+        post: operations["testWebhook"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/webhooks/{webhook}/rotate": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Give a webhook a new secret
+         * @description For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+         */
+        post: operations["rotateWebhookSecret"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster": {
         parameters: {
             query?: never;
@@ -4667,6 +4775,105 @@ export interface components {
             /** @description Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets. */
             progress?: string;
         };
+        /** @description The fields from `selection` on are omitted if its group is unavailable. */
+        Webhook: {
+            /**
+             * @description The name of a webhook.
+             * @example shop
+             */
+            name: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @description Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`. */
+            url: string;
+            /** @description The names of its own headers. */
+            headerNames: string[];
+            /**
+             * @description Its consumer group. Pause, resume, seek and replay work through that.
+             * @example mailer
+             */
+            group: string;
+            /** @description The principal that has last put it. */
+            owner: string;
+            /**
+             * Format: date-time
+             * @description When it was created.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            createdAt: string;
+            /** @description Present only once: when the webhook is created, and after a rotation. */
+            secret?: string;
+            /**
+             * Format: date-time
+             * @description Present while former secrets also sign.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            formerSecretsUntil?: string;
+            verdict: components["schemas"]["GroupVerdict"];
+            selection?: components["schemas"]["Selection"];
+            config?: components["schemas"]["GroupConfig"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused?: boolean;
+            /**
+             * Format: int64
+             * @description Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
+             */
+            lag?: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts, or that were parked on purpose.
+             */
+            parked?: number;
+            /** @description Why most of its unfinished records have failed. */
+            failure?: string;
+        };
+        WebhookSpec: {
+            /** @description Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`. */
+            url: string;
+            /** @description Sent with every request, such as `Authorization`. Their values are never returned. Default: none. */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description Default: a random one, or the one that the webhook has. */
+            secret?: string;
+            /** @description Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read. */
+            from?: string;
+            selection?: components["schemas"]["Selection"];
+            config?: components["schemas"]["GroupConfigChange"];
+        };
+        WebhookList: {
+            items: components["schemas"]["Webhook"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        WebhookTest: {
+            /** @description The receiver has responded with a status of 2xx. */
+            delivered: boolean;
+            /**
+             * Format: int64
+             * @description The status of the response. Omitted if there was none.
+             */
+            status?: number;
+            /** @description Why the request counts as failed. */
+            reason?: string;
+            /**
+             * Format: int64
+             * @description How long the request took.
+             */
+            durationMs: number;
+        };
+        WebhookRotation: {
+            /** @description Default: a random one. */
+            secret?: string;
+            /**
+             * Format: int64
+             * @description How long the former secrets also sign. Default: 24 hours. Use 0 after a leak.
+             */
+            graceMs?: number;
+        };
         Cluster: {
             /** @description The cluster’s id. */
             id: string;
@@ -5769,6 +5976,8 @@ export interface components {
         "filter-query": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
+        /** @description The name of a webhook. */
+        "webhook-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
         /** @description List only names with this prefix. */
@@ -7985,6 +8194,216 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["GroupInfo"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getWebhook: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a webhook. */
+                webhook: components["parameters"]["webhook-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The webhook. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    putWebhook: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a webhook. */
+                webhook: components["parameters"]["webhook-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "url": "http://localhost:3000/orders"
+                 *     }
+                 */
+                "application/json": components["schemas"]["WebhookSpec"];
+            };
+        };
+        responses: {
+            /** @description Replaced. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
+                };
+            };
+            /** @description Created. Store `secret` now. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    deleteWebhook: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a webhook. */
+                webhook: components["parameters"]["webhook-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Deleted. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listWebhooks: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of webhooks. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listTopicWebhooks: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of webhooks. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    testWebhook: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a webhook. */
+                webhook: components["parameters"]["webhook-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description How the request has ended, also if it failed. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WebhookTest"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    rotateWebhookSecret: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a webhook. */
+                webhook: components["parameters"]["webhook-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /**
+                 * @example {
+                 *       "graceMs": 3600000
+                 *     }
+                 */
+                "application/json": components["schemas"]["WebhookRotation"];
+            };
+        };
+        responses: {
+            /** @description Rotated. Store `secret` now. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Webhook"];
                 };
             };
             default: components["responses"]["Problem"];
