@@ -30,15 +30,19 @@ const ESCAPED = tableOf('"\\/bfnrt')
 const HEX = tableOf('0123456789abcdefABCDEF')
 const WORDS = ['true', 'false', 'null']
 
-/** Where the source stops being acceptable. */
-export class JsonFault extends Error {
+/** Where the source stops being acceptable. It has no stack trace, which would make an invalid line ten times as costly as a valid one. */
+export class JsonFault implements Error {
+  readonly name = 'JsonFault'
   readonly position: number
   readonly isTooDeep: boolean
 
   constructor(position: number, isTooDeep = false) {
-    super(`Unexpected input at byte ${position}`)
     this.position = position
     this.isTooDeep = isTooDeep
+  }
+
+  get message(): string {
+    return `Unexpected input at byte ${this.position}`
   }
 }
 

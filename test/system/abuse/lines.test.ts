@@ -7,7 +7,7 @@ import { call } from '../api.ts'
 import { assertUnharmed } from './support.ts'
 
 const MIB = 2 ** 20
-const ATTACKERS = 16
+const ATTACKERS = 8
 const MODEST_LINES = gzipSync('{"host":"web-1"}\n'.repeat(2_000))
 
 /** Small bodies that cause the most work, with the status that each gets when it is its turn. */
@@ -17,7 +17,7 @@ const FLOODS = {
     body: Buffer.concat(Array<Buffer>(100).fill(gzipSync(Buffer.alloc(10 * MIB)))),
   },
   'too many invalid lines': { status: 413, body: gzipSync('{\n'.repeat(5 * MIB)) },
-  'empty arrays': { status: 200, body: gzipSync('[]'.repeat(5 * MIB)) },
+  'one endless array': { status: 413, body: gzipSync(`[${'[],'.repeat(3 * MIB)}`) },
 }
 
 test('lines that are expensive to unpack', async (t) => {

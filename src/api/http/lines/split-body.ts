@@ -46,28 +46,31 @@ function* textLines(body: Buffer, from: number): Generator<Buffer> {
   }
 }
 
-/** Yields each value, but for an array its elements. Returns the position of the first one that is invalid, or the end. */
+/**
+ * Yields each value, but for an array its elements. Returns the position of the first one that is invalid, or the end. Each step
+ * yields something, so that the caller can take turns. That is why `[]` counts as a value unless it is the whole body.
+ */
 function* jsonValues(body: Buffer): Generator<Buffer, number> {
-  let isInArray = false
-  for (let at = skipBlank(body, 0); at < body.length; at = skipBlank(body, at)) {
-    if (body[at] === (isInArray ? CLOSE_BRACKET : OPEN_BRACKET)) {
-      if (!isInArray && !beginsElement(body, skipBlank(body, at + 1))) return at
-      isInArray = !isInArray
-      at++
-    } else if (isInArray && body[at] === COMMA) at++
-    else {
-      const end = wholeValueEnd(body, at, isInArray)
-      if (end === undefined) return at
-      yield body.subarray(at, end)
-      at = end
-    }
+  let at = skipBlank(body, 0)
+  if (isEmptyArray(body, at) && skipBlank(body, body.indexOf(CLOSE_BRACKET) + 1) === body.length)
+    return body.length
+  for (let isInArray = false; at < body.length;) {
+    const opens: boolean = !isInArray && body[at] === OPEN_BRACKET && !isEmptyArray(body, at)
+    const start = opens ? skipBlank(body, at + 1) : at
+    const end = wholeValueEnd(body, start, opens || isInArray)
+    // Text such as `[info] started` keeps its bracket.
+    if (end === undefined) return at
+    yield body.subarray(start, end)
+    at = skipBlank(body, end)
+    if (!opens && !isInArray) continue
+    isInArray = body[at] === COMMA
+    at = skipBlank(body, at + 1)
   }
   return body.length
 }
 
-/** So that text such as `[info] started` keeps its bracket. */
-function beginsElement(body: Buffer, at: number): boolean {
-  return body[at] === CLOSE_BRACKET || wholeValueEnd(body, at, true) !== undefined
+function isEmptyArray(body: Buffer, at: number): boolean {
+  return body[at] === OPEN_BRACKET && body[skipBlank(body, at + 1)] === CLOSE_BRACKET
 }
 
 /** Undefined unless a value begins here, and what follows may follow it. So `2026-01-31 started` is not the number 2026. */

@@ -6,8 +6,8 @@ import { ClientGone } from '../../service/caller.ts'
 import { FEWER_LINES_HINT, type Body } from './body-reader.ts'
 import type { Exchange } from './context.ts'
 
-/** Each chunk of output is one trip to the thread pool. */
-const CHUNK_BYTES = 256 * 1024
+/** Each chunk of output takes an iteration of the event loop, while other bodies wait. So chunks grow with the input. */
+const CHUNK = { perInputByte: 128, bytesMin: 16 * 1024, bytesMax: 2 * 1024 * 1024 }
 
 /**
  * Decompresses a body, and raises its claim. It runs outside the event loop, and one at a time, because the disk needs the same
@@ -26,9 +26,10 @@ export function gunzipBody(
     checkClient()
     // All waiting bodies were admitted before any of them had been paid for.
     meter.check('produceBytesPerSecond')
+    const chunkSize = Math.min(CHUNK.bytesMin + CHUNK.perInputByte * bytes.length, CHUNK.bytesMax)
     const result = await promisify(gunzip)(bytes, {
       maxOutputLength: bytesMax,
-      chunkSize: CHUNK_BYTES,
+      chunkSize,
     }).catch((error: NodeJS.ErrnoException) => {
       meter.pay('produceBytesPerSecond', bytesMax - bytes.length)
       throw error.code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(bytesMax) : undecodable(error)

@@ -27,7 +27,8 @@ test('JSON gives its values, and an array its elements', () => {
     'null',
   ])
   assert.deepEqual(split('{"a":1}{"a":2}\n3\n[4]', 'json'), ['{"a":1}', '{"a":2}', '3', '4'])
-  assert.deepEqual(split('[]', 'json'), [])
+  assert.deepEqual(split(' [ ]\n', 'json'), [])
+  assert.deepEqual(split('[]\n[1][2]', 'json'), ['[]', '1', '2'])
 })
 
 test('JSON is split into lines from its first fault on', () => {
