@@ -14,7 +14,7 @@ export const ORDER = {
     'hosting',
     ['routing', 'shards'],
   ],
-  'src/services': ['log', 'access', 'metadata', 'groups', 'webhooks', 'transactions', 'insight'],
+  'src/services': ['log', 'access', 'metadata', 'groups', 'webhooks', 'transactions', 'schedules', 'insight'],
   'src/services/log': ['port', 'records', ['batches', 'retention'], 'compaction', 'replica', 'scan'],
   'src/services/groups': ['port', 'machine', 'consumed', 'coordinator'],
   'src/api': ['service', ['http', 'kafka']],

@@ -456,6 +456,23 @@ export const ERRORS = {
       'keys. Or a partition has too many aborted transactions that it has not cleaned up yet.',
     hint: 'Retry later. Put more records into each transaction, and reuse transactional ids.',
   }),
+  'schedule-not-found': permanent({
+    title: 'The schedule does not exist',
+    cause: 'The schedule was never created, it was cancelled, or its record has been appended.',
+    hint: 'List the schedules with GET /v1/topics/{topic}/schedules.',
+  }),
+  'too-many-schedules': permanent({
+    title: 'There are too many schedules',
+    cause:
+      'The topic has a million schedules, or the caller has used up its share of the room for schedules.',
+    hint: 'Cancel some, or wait until they are due. Keep large values elsewhere, and schedule only a reference.',
+  }),
+  'clocks-disagree': temporary({
+    title: 'The clocks of the brokers disagree',
+    cause:
+      'A schedule needs the time, but no majority of the brokers agrees on it. A clock may have jumped, or brokers are down.',
+    hint: 'Retry. If this lasts, start the missing brokers, and check their time service (NTP): synod doctor',
+  }),
   'delivery-lost': permanent({
     title: 'The worker no longer holds the records',
     cause:

@@ -7,7 +7,7 @@
 const FEATURE_LEVELS = {
   1: 'Topics, records, operations and steps of append time.',
   2: 'Access control, consumer groups, checkpoints of the metadata, the topic setting `partitioner`, topic names that begin with `_`, binary keys and headers, `Producer-Gaps`, and capitals in header names.',
-  3: 'Compaction, exact trims, restored records, groups and keys, Kafka’s records and producers, transactions, Kafka’s topic settings, SCRAM verifiers of keys, remembered replication factors, rebalancing, the cluster’s name, logins, claims and further algorithms of issuers, grants for record keys, webhooks, headers that records inherit from their request, and for consumer groups: time and rate limits, longer retry delays, actions on records, backlogs of keys, placement by name, and Kafka’s groups.',
+  3: 'Compaction, exact trims, restored records, groups and keys, Kafka’s records and producers, transactions, schedules, Kafka’s topic settings, SCRAM verifiers of keys, remembered replication factors, rebalancing, the cluster’s name, logins, claims and further algorithms of issuers, grants for record keys, webhooks, headers that records inherit from their request, and for consumer groups: time and rate limits, longer retry delays, actions on records, backlogs of keys, placement by name, and Kafka’s groups.',
 } as const
 
 export type FeatureLevel = keyof typeof FEATURE_LEVELS

@@ -11,6 +11,8 @@ export const TOPIC_NAME_HINT =
 export const RESERVED_TOPIC_PREFIX = '_synod.'
 /** Holds the audit log, as ordinary records. */
 export const AUDIT_TOPIC = '_synod.audit'
+/** Holds the records that are not due yet, as ordinary records. */
+export const SCHEDULES_TOPIC = '_synod.schedules'
 
 export function isInternalTopic(name: string): boolean {
   return name.startsWith(RESERVED_TOPIC_PREFIX)

@@ -8,6 +8,7 @@ import { accessService } from '../services/metadata/access/service.ts'
 import type { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
 import type { Metadata } from '../services/metadata/machine/metadata.ts'
 import { metadataService } from '../services/metadata/service.ts'
+import { schedulesService } from '../services/schedules/service.ts'
 import { transactionsService } from '../services/transactions/service.ts'
 import { webhooksService } from '../services/webhooks/service.ts'
 import { recoveryService } from './recovery/unsafe-recovery.ts'
@@ -20,6 +21,7 @@ export const SERVICES = [
   groupsService,
   webhooksService,
   transactionsService,
+  schedulesService,
   insightService,
   recoveryService,
 ]

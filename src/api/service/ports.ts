@@ -10,6 +10,7 @@ import type { LatestValues } from '../../services/log/port/keys.ts'
 import type { Log } from '../../services/log/port/log.ts'
 import type { OperationsPort } from '../../services/metadata/port/operation.ts'
 import type { Topics } from '../../services/metadata/port/topics.ts'
+import type { Schedules } from '../../services/schedules/port/schedules.ts'
 import type { Transactions } from '../../services/transactions/port/transactions.ts'
 import type { Webhooks } from '../../services/webhooks/port/webhooks.ts'
 
@@ -30,6 +31,7 @@ export interface Ports {
   readonly kafkaGroups: KafkaGroups
   readonly kafkaConsumers: KafkaConsumers
   readonly transactions: Transactions
+  readonly schedules: Schedules
   /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
   readonly statistics: Statistics

@@ -107,6 +107,17 @@ export function repeated<Item>(item: Layout<Item>): Layout<readonly Item[]> {
   }
 }
 
+/** A value after a byte that says whether it is present. */
+export function optional<Value>(layout: Layout<Value>): Layout<Value | undefined> {
+  return {
+    write(writer, value) {
+      writer.boolean(value !== undefined)
+      if (value !== undefined) layout.write(writer, value)
+    },
+    read: (reader) => (reader.boolean() ? layout.read(reader) : undefined),
+  }
+}
+
 /** A last field that takes no bytes if it is undefined. This is also the way to add a field to a message. */
 export function trailing<Value>(layout: Layout<Value>): Layout<Value | undefined> {
   return {

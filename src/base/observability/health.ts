@@ -44,6 +44,11 @@ export const CONDITIONS = {
     advice: 'Start any missing brokers and wait for the replicas to catch up.',
     ended: 'This broker no longer leads a partition with a replica that is out of sync.',
   },
+  'schedules-waiting': {
+    level: 'problem',
+    advice: 'No record is lost. Remove the cause, and they are appended: synod schedule list TOPIC',
+    ended: 'No due schedule is waiting at this broker any more.',
+  },
   'disk-slow': {
     level: 'warning',
     advice: 'Check the disk, its quota of operations, and other programs that use it.',

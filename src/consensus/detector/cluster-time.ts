@@ -1,9 +1,29 @@
 import type { BrokerId } from '../../base/ids.ts'
 import { majority } from '../../base/majority.ts'
+import type { Heartbeat } from './heartbeat.ts'
 import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
 
 /** While a clock is corrected, delayed heartbeats alone can move the time by a few seconds. */
 const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
+
+/** The range of a clock's time minus the local monotonic time, and the jump that the clock is ignoring. */
+interface Reading {
+  readonly min: number
+  readonly max: number
+  readonly jumpMs: number
+}
+
+/** Clocks that are further apart than this do not agree. It allows for heartbeats that were held up. */
+const DOUBT_MS_MAX = 5 * CLOCK_TOLERANCE_MS
+
+/** What the clocks of a majority say, in epoch milliseconds. If most clocks are right, the true time is within the two bounds. */
+export interface AgreedTime {
+  /** -Infinity until a majority has been heard. */
+  readonly earliestMs: number
+  readonly latestMs: number
+  /** The best estimate. Undefined if the bounds are far apart. */
+  readonly nowMs: number | undefined
+}
 
 /**
  * The time used to stamp records and to expire records and idempotency keys. It follows the local clock unless a
@@ -11,9 +31,11 @@ const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
  */
 export class ClusterTime {
   readonly own: SteadyClock
+  /** Whether heartbeats tell the peers of a jump, for their `agreed`. It needs feature level 3. */
+  sharesJumps = false
   readonly #options: Clocks
-  /** The range of each peer's wall time minus the local monotonic time. Undefined until the peer's first reading. */
-  readonly #peers = new Map<BrokerId, { readonly min: number; readonly max: number } | undefined>()
+  /** Undefined until the peer's first reading. */
+  readonly #peers = new Map<BrokerId, Reading | undefined>()
   #earliest = -Infinity
   #latest = Infinity
   /** This time minus the monotonic one at the last reading, and when that last changed abruptly. */
@@ -38,10 +60,10 @@ export class ClusterTime {
    * Records a peer's clock reading, in epoch milliseconds, that was taken at most `ageMaxMs` ago. Without its age, a reading
    * that waited in a buffer during a network failure would look like a clock that is behind.
    */
-  heard(peer: BrokerId, wallMs: number, ageMaxMs: number): void {
+  heard(peer: BrokerId, wallMs: number, ageMaxMs: number, jumpMs = 0): void {
     if (!this.#peers.has(peer)) return
     const min = wallMs - this.#options.nowMs()
-    this.#peers.set(peer, { min, max: min + ageMaxMs })
+    this.#peers.set(peer, { min, max: min + ageMaxMs, jumpMs })
     this.#setBounds()
     if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
     // A jump that brings this clock into line with the majority is a correction.
@@ -52,6 +74,13 @@ export class ClusterTime {
   /** This broker's steady clock, epoch milliseconds. */
   get ownMs(): number {
     return this.own.nowMs()
+  }
+
+  /** What a heartbeat says about this clock. */
+  reading(): Pick<Heartbeat, 'wallMs' | 'jumpMs'> {
+    const wallMs = this.ownMs
+    const jumpMs = Math.round(this.own.ignoredMs)
+    return this.sharesJumps && jumpMs !== 0 ? { wallMs, jumpMs } : { wallMs }
   }
 
   /** The correction applied to the local clock; 0 unless a majority contradicts it. */
@@ -68,6 +97,25 @@ export class ClusterTime {
     if (Math.abs(offsetMs - this.#offsetMs) > STEP_MS_MIN) this.#steadySinceMs = monotonicMs
     this.#offsetMs = offsetMs
     return timeMs
+  }
+
+  /**
+   * For what must not happen early. `nowMs` will not do for that: it follows a wrong clock that is only a second ahead, or that too
+   * few peers contradict. A clock that has jumped counts with both its settings, until it is known which one is right.
+   */
+  agreed(): AgreedTime {
+    const [ownMs, monotonicMs] = [this.ownMs, this.#options.nowMs()]
+    const readings = [{ min: ownMs - monotonicMs, max: ownMs - monotonicMs, jumpMs: this.own.ignoredMs }]
+    for (const reading of this.#peers.values()) if (reading !== undefined) readings.push(reading)
+    const last = majority(this.#peers.size + 1) - 1
+    const lows = readings.map(({ min, jumpMs }) => min + Math.min(0, jumpMs)).sort((a, b) => b - a)
+    const highs = readings.map(({ max, jumpMs }) => max + Math.max(0, jumpMs)).sort((a, b) => a - b)
+    const earliestMs = Math.round(monotonicMs + (lows[last] ?? -Infinity))
+    const latestMs = Math.max(earliestMs, Math.round(monotonicMs + (highs[last] ?? Infinity)))
+    if (latestMs - earliestMs > DOUBT_MS_MAX) return { earliestMs, latestMs, nowMs: undefined }
+    // A delay must not come out short, so the upper bound stands in for a wrong clock.
+    const isOwnWrong = ownMs < earliestMs - CLOCK_TOLERANCE_MS / 10 || ownMs > latestMs
+    return { earliestMs, latestMs, nowMs: isOwnWrong ? latestMs : Math.max(ownMs, earliestMs) }
   }
 
   /** How much longer `nowMs` must run without a step before anything may be deleted by it; as of its last reading. */

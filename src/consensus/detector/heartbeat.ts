@@ -50,5 +50,7 @@ export interface StoreReport {
 export interface Heartbeat extends Pulse {
   /** The sender's clock in epoch milliseconds; see `ClusterTime`. */
   readonly wallMs: number
+  /** How far the sender's wall clock has jumped ahead of `wallMs`, or behind it if this is negative. */
+  readonly jumpMs?: number
   readonly store: StoreReport
 }

@@ -177,7 +177,7 @@ export class Heartbeats {
   received(from: BrokerId, heartbeat: Heartbeat): void {
     const { detector, lossDetector, time, clock } = this.#options
     const ageMaxMs = detector.ageMaxMs(from, heartbeat, clock.nowMs())
-    if (ageMaxMs !== undefined) time.heard(from, heartbeat.wallMs, ageMaxMs)
+    if (ageMaxMs !== undefined) time.heard(from, heartbeat.wallMs, ageMaxMs, heartbeat.jumpMs)
     const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
     this.events.emit('heartbeat', from, isNewProcess)
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
@@ -222,7 +222,7 @@ export class Heartbeats {
     const { detector, lossDetector, time, store, clock, send } = this.#options
     const report = lossDetector.report(peer, store.durableLsn)
     if (report !== undefined)
-      send(peer, { ...detector.heartbeat(peer, clock.nowMs()), wallMs: time.ownMs, store: report })
+      send(peer, { ...detector.heartbeat(peer, clock.nowMs()), ...time.reading(), store: report })
   }
 
   /** After a local pause, reads buffered heartbeats before suspecting a peer. That takes two event loop turns. */

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
-import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
+import { AUDIT_TOPIC, SCHEDULES_TOPIC, type Topic } from '../../base/topic.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { CopyLog } from './copies/copy-log.ts'
@@ -51,6 +51,7 @@ export function logService(
   })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })
+  hosting.addKind({ ...records, name: SCHEDULES_TOPIC })
 
   return () => {
     const log = new PartitionLog(node, batches, fullDisk, config.produceTimeoutMs, scanner)

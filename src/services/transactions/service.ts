@@ -71,7 +71,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
     const transactions: Transactions = router
     return {
       ports: { transactions },
-      provides: {},
+      provides: { transactions },
       stop() {
         sweeps.stop()
         markers.stop()

@@ -3,7 +3,8 @@ import type { Node } from '../../replication/node.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
 import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
-import { isSingle, type IdState } from './machine/id-table.ts'
+import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
+import { ownerName, type Owner } from './machine/room.ts'
 import type { TransactionSummary } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 
@@ -40,6 +41,15 @@ export function defineShardCalls({ router, registry }: Node) {
     holds: define('holds', 'read-only', (coordinator, transactions: readonly TransactionRef[]) =>
       coordinator.holds(transactions),
     ),
+    abortAll: define('abortAll', 'idempotent', async (coordinator, owner: Owner) => {
+      await coordinator.confirm()
+      const own = [...coordinator.machine.unfinished.values()].filter(
+        (state) => isSingle(state) && isOpen(state) && ownerName(state.owner) === ownerName(owner),
+      )
+      const abort = ({ id, producerId, epoch, serial }: IdState) =>
+        coordinator.run({ kind: 'end', id, producerId, epoch, serial, freshId: producerId, isCommit: false })
+      return (await Promise.all(own.map(abort))).length
+    }),
     describe: define('describe', 'read-only', async (coordinator, id: string) => {
       await coordinator.confirm()
       const state = coordinator.machine.get(id)

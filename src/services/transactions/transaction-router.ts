@@ -147,6 +147,13 @@ export class TransactionRouter implements Transactions {
     }
   }
 
+  async abortAll(holder: Holder): Promise<void> {
+    const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
+    const abort = (shard: PartitionPlacement) =>
+      this.#call(shard, this.#calls.abortAll, ownerOf(holder), holder)
+    await Promise.all(shards.map((shard) => abort(shard).catch(ignoreExpected)))
+  }
+
   /** For each transaction, whether its coordinator has forgotten it. One that cannot be asked has not. */
   async findStrays(transactions: readonly TransactionRef[]): Promise<boolean[]> {
     const strays = new Set<TransactionRef>()

@@ -21,16 +21,16 @@ export function pageTokenAfter<Item>(
   count: number,
   keyOf: (item: Item) => string,
 ): string | undefined {
-  return found.length > count ? encode(keyOf(found[count - 1]!)) : undefined
+  return found.length > count ? pageTokenOf(keyOf(found[count - 1]!)) : undefined
 }
 
 /** The key of the previous page's last item. Errors: 'invalid-cursor'. */
 export function decodePageToken(token: string, keyPattern: RegExp): string {
   const key = Buffer.from(token, 'base64url').toString('utf8')
-  if (keyPattern.test(key) && encode(key) === token) return key
+  if (keyPattern.test(key) && pageTokenOf(key) === token) return key
   throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token.`)
 }
 
-function encode(key: string): string {
+export function pageTokenOf(key: string): string {
   return Buffer.from(key, 'utf8').toString('base64url')
 }

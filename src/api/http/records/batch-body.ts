@@ -138,6 +138,28 @@ export function parseRecord(source: Buffer): PlacedDraft {
   throw invalid('/expectedKeyOffset', 'An ingest has no conditions.', 'Send the record in a batch.')
 }
 
+/**
+ * Parses a body that is one record without a condition, and has the fields `names` besides. The caller validates those, which
+ * are in `others` unless they are null. Errors: as `parseBatch`.
+ */
+export function parseRecordWith(bytes: Buffer, names: readonly string[]) {
+  const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), {
+    ...BATCH,
+    depth: 1,
+    itemsMax: LINE.itemsMax,
+  })
+  if (!isObject(body))
+    throw invalid('', 'The body is not an object.', 'Put your own data inside {"value":…}.')
+  checkFields(body, [...names, ...RECORD_FIELDS.filter((name) => name !== 'expectedKeyOffset')], '')
+  const fields = Object.entries(body).filter(([name]) => isFieldGiven(body, name))
+  const record = fields.filter(([name]) => !names.includes(name))
+  return {
+    placed: placedDraft(Object.fromEntries(record), '', sourceOf),
+    hasRecord: record.length > 0,
+    others: Object.fromEntries(fields.filter(([name]) => names.includes(name))),
+  }
+}
+
 function lineIsArray(): SynodError {
   return invalid('', 'The line is an array, not a record.', "Send one record per line: jq -c '.[]' file.")
 }
@@ -304,7 +326,7 @@ function checkFields(value: JsonObject, known: readonly string[], pointer: strin
 function unknownFieldHint(name: string, known: readonly string[]): string {
   const fields = unknownNameHint(name, known)
   if (suggestName(name, known) !== undefined) return fields
-  return known === RECORD_FIELDS
+  return known.includes('value')
     ? `Put your own fields inside {"value":…}, for example with jq -c '{value: .}'. ${fields}`
     : `Send {"records":[{"value":…}]}. ${fields}`
 }

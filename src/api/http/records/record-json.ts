@@ -1,7 +1,14 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { escapeLineSeparators, onOneLine } from '../../../base/json-line.ts'
-import type { CommittedBatch, StoredRecord, TextOrBytes } from '../../../services/log/port/record.ts'
+import type {
+  CommittedBatch,
+  RecordDraft,
+  StoredRecord,
+  TextOrBytes,
+} from '../../../services/log/port/record.ts'
 import { timeText } from './timestamp.ts'
+
+type Content = Omit<StoredRecord, 'offset' | 'timestampMs'>
 
 /**
  * Encodes a record as one line of JSON, without a line break. Absent fields are omitted. A JSON value appears byte for
@@ -57,7 +64,22 @@ function linePrefix(topicName: string, partition: number): string {
 }
 
 function lineOf(prefix: string, record: StoredRecord, value = valueMember(record), more = ''): string {
-  let line = `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
+  return finishLine(
+    `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`,
+    record,
+    value,
+    more,
+  )
+}
+
+/** Encodes a record that has no offset yet, after other members, of which there must be one. */
+export function draftJson(members: object, record: Content & Pick<RecordDraft, 'timestampMs'>): string {
+  const timestamp = record.timestampMs === undefined ? undefined : timeText(record.timestampMs)
+  return finishLine(JSON.stringify({ ...members, timestamp }).slice(0, -1), record, valueMember(record), '')
+}
+
+function finishLine(start: string, record: Content, value: string, more: string): string {
+  let line = start
   if (typeof record.key === 'string') line += `,"key":${JSON.stringify(record.key)}`
   else if (record.key !== undefined) line += `,"keyBase64":"${base64Of(record.key)}"`
   line += value
@@ -66,7 +88,7 @@ function lineOf(prefix: string, record: StoredRecord, value = valueMember(record
   return escapeLineSeparators(`${line}${more}}`)
 }
 
-function valueMember(record: StoredRecord): string {
+function valueMember(record: Content): string {
   const value = asBuffer(record.value)
   switch (record.form) {
     case 'json':

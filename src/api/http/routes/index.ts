@@ -27,6 +27,7 @@ import { PROBE_ENDPOINTS } from './probes.ts'
 import { PRODUCE_ENDPOINTS } from './produce.ts'
 import { RECORD_PAGE_ENDPOINTS } from './record-pages.ts'
 import { STREAM_ENDPOINTS } from './record-streams.ts'
+import { SCHEDULE_ENDPOINTS } from './schedules.ts'
 import { STATISTICS_ENDPOINTS } from './statistics.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 import { TOPIC_ENDPOINTS } from './topics.ts'
@@ -46,6 +47,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PRODUCE_ENDPOINTS,
   LINES_ENDPOINT,
   TRANSACTION_ENDPOINT,
+  ...SCHEDULE_ENDPOINTS,
   ...RECORD_PAGE_ENDPOINTS,
   ...LATEST_VALUE_ENDPOINTS,
   ...STREAM_ENDPOINTS,

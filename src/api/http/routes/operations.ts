@@ -182,7 +182,10 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       checkName('topic', name)
       if (keys.length > 0) await findTopic(c.env, name)
       c.env.meter.payPartitions(c.env.ports.topics.known(name)?.partitions.length ?? 0)
-      const operation = await c.env.ports.operations.erase(name, keys, authorOf(c.env.principal))
+      const { topics, schedules, operations } = c.env.ports
+      // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.
+      const scheduleLogs = await schedules.erase(topics.known(name), keys, c.env.meter.holder)
+      const operation = await operations.erase(name, keys, authorOf(c.env.principal), scheduleLogs)
       c.env.changes?.set('operation', operation.id)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { planAppend, type AppendPlan } from '../../service/produce/plan.ts'
+import { scheduleRecord } from '../../service/produce/schedules.ts'
 import { ProduceRequest, type PartOutcome } from '../../service/produce/write.ts'
 import { idempotencyHeaders, plainOptionsOf } from '../api/append-options.ts'
 import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
@@ -14,6 +15,13 @@ import {
   redirectResponse,
   textResponse,
 } from '../api/responses.ts'
+import {
+  dueShape,
+  scheduleReceipt,
+  scheduleReceiptSchema,
+  SCHEDULING_CODES,
+  timingOf,
+} from '../api/schedule-schemas.ts'
 import { acksSchema, batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
 import { serveIngest } from '../ingest/ingest-request.ts'
 import { parseBatch } from '../records/batch-body.ts'
@@ -113,7 +121,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         'Accepts any bytes and stores the content type with the record. A body with a JSON content type must be ' +
         'valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named ' +
         '`Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker ' +
-        'responds once a majority has the record on disk.',
+        'responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and ' +
+        'appends the record exactly once when it is due.',
       request: {
         params: topicParams,
         query: z.object({
@@ -125,6 +134,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
             ),
           keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
           partition: targetPartition,
+          ...dueShape,
           acks,
           redirect,
         }),
@@ -134,9 +144,14 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('An earlier attempt was already stored.', receiptSchema, replayedHeaders),
         201: jsonResponse('Stored.', receiptSchema, producedHeaders),
+        202: jsonResponse(
+          'Scheduled.',
+          scheduleReceiptSchema,
+          replayedHeaders.pick({ 'Idempotency-Replayed': true }),
+        ),
         307: redirectResponse,
       },
-      problems: [...APPEND_CODES, 'malformed-json'],
+      problems: [...APPEND_CODES, ...SCHEDULING_CODES, 'malformed-json'],
     },
     body: 'record',
     async handle(request, { params, query, headers }) {
@@ -147,7 +162,12 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         const options = plainOptionsOf(request, headers, query.acks)
         const found = write.findTopic()
         const topic = found instanceof Promise ? await found : found
-        const plan = planAppend(request, topic, { draft, partition: query.partition }, options)
+        const placed = { draft, partition: query.partition }
+        if ((query.delay ?? query.at) !== undefined) {
+          const asked = { name: undefined, placed, options, ...timingOf(query, 'invalid-parameter') }
+          return scheduleReceipt(request, 202, topic.name, await scheduleRecord(request, topic, asked))
+        }
+        const plan = planAppend(request, topic, placed, options)
         const elsewhere = redirectionOf(request, query, plan)
         if (elsewhere !== undefined) return elsewhere
         const outcomes = await write.append(plan)

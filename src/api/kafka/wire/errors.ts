@@ -126,6 +126,9 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'transaction-busy': 'CONCURRENT_TRANSACTIONS',
   'too-many-transactions': 'unavailable',
   'invalid-delivery': 'INVALID_RECORD_STATE',
+  'schedule-not-found': 'INVALID_REQUEST',
+  'too-many-schedules': 'INVALID_REQUEST',
+  'clocks-disagree': 'INVALID_REQUEST',
   'delivery-lost': 'INVALID_RECORD_STATE',
 }
 

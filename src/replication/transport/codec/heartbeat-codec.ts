@@ -1,10 +1,12 @@
 import {
+  bool,
   ranged,
   checked,
   listOf,
   mapped,
   shortText,
   struct,
+  trailing,
   u8,
   u16,
   u64,
@@ -38,11 +40,12 @@ const PACKED = struct({
     view: struct({ bootId: shortText, lost: u64 }),
     seen: listOf(u8, struct<SeenStore>({ storeId, bootId: shortText, lsn: u64 })),
   }),
+  jump: trailing(struct({ isBack: bool, ms: u64 })),
 })
 
 export const HEARTBEAT = mapped(
   PACKED,
-  ({ bootId, sequence, acknowledged, wallMs, heard, stalled, draining, full, store }: Heartbeat) => {
+  ({ bootId, sequence, acknowledged, wallMs, heard, stalled, draining, full, store, jumpMs }: Heartbeat) => {
     const pulse = (stalled ? STALLED : 0) | (draining ? DRAINING : 0) | (full ? FULL : 0)
     return {
       bootId,
@@ -52,9 +55,10 @@ export const HEARTBEAT = mapped(
       heard,
       flags: pulse | (store.isFenced ? FENCED : 0),
       store,
+      jump: jumpMs === undefined ? undefined : { isBack: jumpMs < 0, ms: Math.abs(jumpMs) },
     }
   },
-  ({ bootId, sequence, acknowledged, wallMs, heard, flags, store }) => ({
+  ({ bootId, sequence, acknowledged, wallMs, heard, flags, store, jump }) => ({
     bootId,
     sequence,
     acknowledged,
@@ -64,5 +68,6 @@ export const HEARTBEAT = mapped(
     draining: (flags & DRAINING) !== 0,
     full: (flags & FULL) !== 0,
     store: Object.assign(store, { isFenced: (flags & FENCED) !== 0 }),
+    ...(jump && { jumpMs: jump.isBack ? -jump.ms : jump.ms }),
   }),
 )

@@ -167,10 +167,13 @@ export class Compactor {
         await work()
         workMs += clock.nowMs() - startedAtMs
       })
-    await inTurn(() => (round = new Round(this.#parts, erasures)).run(isOnlyErasing))
+    const isUncompacted = ({ compacts, beforeOffset }: Erasure) =>
+      compacts === true && machine.rounds.state.compactedBelow < Math.min(beforeOffset, machine.nextOffset)
+    const mayKeepLog = isOnlyErasing && !erasures.some(isUncompacted)
+    await inTurn(() => (round = new Round(this.#parts, erasures)).run(mayKeepLog))
     // A transaction can stay open for minutes, and must not delay the rounds of other partitions.
     if (round.isWaiting) await round.transactionsEnded().then(() => inTurn(() => round.resume()))
-    for (const { id } of erasures) {
+    for (const { id } of erasures.filter((erasure) => !isUncompacted(erasure))) {
       this.#waiting.delete(id)
       this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
     }

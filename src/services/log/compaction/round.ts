@@ -44,6 +44,8 @@ export interface Erasure {
   readonly id: string
   readonly keyHashes: readonly KeyHash[]
   readonly beforeOffset: number
+  /** For a compacted topic: also removes the records that a record below the offset has replaced. */
+  readonly compacts?: boolean
 }
 
 /** The result of an erasure in one partition. */

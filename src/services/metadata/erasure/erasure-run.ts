@@ -1,5 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import { isInternalTopic } from '../../../base/topic.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import type { ErasureScope } from '../machine/tables/operation-table.ts'
 import { hasMajority } from '../operations/operation-steps.ts'
@@ -97,7 +98,9 @@ export class ErasureRun {
     const polls = polled.map(
       async ({ topic, placement: { partition, group, configuration, replicas }, beforeOffset }) => {
         try {
-          const erased = await log.erase(topic, partition, { id: this.#id, keyHashes, beforeOffset })
+          // An internal topic has keys of its own, and has already replaced the records that must go.
+          const scope = isInternalTopic(topic.name) ? { keyHashes: [], compacts: true } : { keyHashes }
+          const erased = await log.erase(topic, partition, { id: this.#id, ...scope, beforeOffset })
           if (erased !== undefined) {
             this.#rounds.set(group, { slot: erased.slot, configuration })
             this.#recordCounts.set(group, Math.max(erased.recordCount, this.#recordCounts.get(group) ?? 0))

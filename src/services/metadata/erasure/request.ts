@@ -29,6 +29,7 @@ export async function requestErasure(
   name: string,
   keys: readonly TextOrBytes[],
   by: Author,
+  internal: ErasureScope['partitions'] = [],
 ): Promise<Operation> {
   rejectInternalTopic(name)
   // A stale copy of the metadata could lack partitions.
@@ -50,5 +51,5 @@ export async function requestErasure(
     partitions.push(...(await Promise.all(found)))
   }
   const keyHashes = [...new Set(keys.map((key) => keyHash(metadata.clusterId, key)))]
-  return operations.startErasure({ name, keyHashes, partitions, by })
+  return operations.startErasure({ name, keyHashes, partitions: [...partitions, ...internal], by })
 }

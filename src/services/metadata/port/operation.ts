@@ -26,9 +26,14 @@ export interface OperationsPort {
   rebalance(by: Author): Promise<Operation>
   /**
    * Erases from all disks the records of these keys, and what was trimmed or deleted. Without keys, the topic need not exist.
-   * 'topic-not-found', 'overloaded', 'upgrade-unfinished'.
+   * It also compacts the `internal` partitions. 'topic-not-found', 'overloaded', 'upgrade-unfinished'.
    */
-  erase(topic: string, keys: readonly TextOrBytes[], by: Author): Promise<Operation>
+  erase(
+    topic: string,
+    keys: readonly TextOrBytes[],
+    by: Author,
+    internal?: readonly { readonly group: GroupId; readonly beforeOffset: number }[],
+  ): Promise<Operation>
   /** Resolves only when it has ended. 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
   recover(request: RecoveryRequest): Promise<Recovery>
   /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */

@@ -9,7 +9,12 @@ const SHARE = 7 / 8
 /** Counts the memory of a shard's rows by owner. Like a pool, it compares groups first, and then their callers. */
 export class Room {
   readonly #bytes = new Map<string, number>()
+  readonly #capacity: number
   #total = 0
+
+  constructor(capacity = ROOM_BYTES) {
+    this.#capacity = capacity
+  }
 
   add([group, caller]: Owner, bytes: number): void {
     this.#total += bytes
@@ -22,7 +27,7 @@ export class Room {
 
   fits(owner: Owner, bytes: number): boolean {
     const [ofGroup, own] = [this.#of(owner[0]), this.#of(ownerName(owner))]
-    const forGroup = SHARE * (ROOM_BYTES - (this.#total - ofGroup))
+    const forGroup = SHARE * (this.#capacity - (this.#total - ofGroup))
     return own + bytes <= SHARE * (forGroup - (ofGroup - own))
   }
 

@@ -55,6 +55,8 @@ export interface Transactions {
    * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
    */
   begin(request: BeginRequest): Promise<SingleTransaction | { readonly receipts: string }>
+  /** Aborts the open transactions of one call that this holder has begun. Never rejects: the timeout aborts those that it misses. */
+  abortAll(holder: Holder): Promise<void>
 }
 
 /** As far as this broker knows. It is only a hint. */

@@ -18,7 +18,8 @@ const ERASURE = {
   keyHashes: z.array(z.string().length(32)).max(ERASED_KEYS_MAX).readonly(),
   partitions: z
     .array(z.strictObject({ group: FIELD.group, beforeOffset: FIELD.whole }))
-    .max(PARTITIONS_PER_TOPIC_MAX)
+    // Those of the topic, and those of `_synod.schedules`.
+    .max(2 * PARTITIONS_PER_TOPIC_MAX)
     .readonly(),
 }
 

@@ -1,0 +1,87 @@
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../../base/errors.ts'
+import {
+  SCHEDULE_NAME,
+  SCHEDULE_YEARS_MAX,
+  type ScheduleChange,
+  type ScheduleTiming,
+} from '../../../services/schedules/port/schedules.ts'
+import { parseTimestamp, timeText } from '../records/timestamp.ts'
+import type { ApiRequest } from '../server/context.ts'
+import { commonHeaders, type TextResponse } from '../server/response.ts'
+import { EXPECTED_TIME, time, topicNameSchema } from './schemas.ts'
+
+const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const DELAY = /^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$/
+
+export const scheduleNameSchema = z
+  .string()
+  .regex(
+    SCHEDULE_NAME,
+    'A name has 1 to 200 letters, digits and _ . : @ -, and begins with a letter, a digit or _.',
+  )
+  .openapi({ description: 'The name of a schedule.', example: 'weekly' })
+
+/** When a record is due. A query and a body spell it alike. */
+export const dueShape = {
+  delay: z
+    .string()
+    .regex(DELAY, 'expected a duration with its unit, such as 500ms, 30s, 10m, 1h30m or 7d')
+    .optional()
+    .describe('Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.'),
+  at: z
+    .string()
+    .openapi({
+      format: 'date-time',
+      description: `Append the record at this time, within ${SCHEDULE_YEARS_MAX} years. A time in the past means now.`,
+    })
+    .refine((text) => dueMsOf(text) !== undefined, EXPECTED_TIME)
+    .optional(),
+}
+
+export const scheduleReceiptSchema = z
+  .object({
+    topic: topicNameSchema,
+    schedule: scheduleNameSchema,
+    at: time('When the record is due.'),
+    duplicate: z.boolean().describe('An earlier attempt was already stored.'),
+  })
+  .openapi('ScheduleReceipt')
+
+export const SCHEDULING_CODES = [
+  'too-many-schedules',
+  'clocks-disagree',
+  'transactions-disabled',
+  'invalid-field',
+] as const
+
+/** For values that have passed `dueShape`. Errors: `code` if both are given. */
+export function timingOf(
+  { delay, at }: { readonly delay?: string | undefined; readonly at?: string | undefined },
+  code: 'invalid-parameter' | 'invalid-field',
+): ScheduleTiming {
+  if (delay === undefined) return { atMs: at === undefined ? undefined : dueMsOf(at) }
+  if (at !== undefined)
+    throw new SynodError(code, "The request has both 'delay' and 'at'.", { hint: 'Give one of the two.' })
+  const parts = [...delay.matchAll(/(\d+)(\D+)/g)]
+  return { delayMs: parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit as 'ms'], 0) }
+}
+
+/** In a query, a '+' that was not percent-encoded arrives as a space. */
+function dueMsOf(text: string): number | undefined {
+  return parseTimestamp(text.replace(/ (?=\d\d:\d\d$)/, '+'))
+}
+
+export function scheduleReceipt(
+  request: ApiRequest,
+  status: number,
+  topic: string,
+  { name, dueMs, outcome }: ScheduleChange & { readonly name: string },
+): TextResponse {
+  const duplicate = outcome === 'duplicate'
+  const headers = commonHeaders(request)
+  if (duplicate) headers['Idempotency-Replayed'] = 'true'
+  headers['Content-Type'] = 'application/json'
+  return { status, headers, body: JSON.stringify({ topic, schedule: name, at: timeText(dueMs), duplicate }) }
+}

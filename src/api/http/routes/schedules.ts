@@ -1,0 +1,312 @@
+import { z } from '@hono/zod-openapi'
+
+import { decodeScheduled } from '../../../services/schedules/port/scheduled-record.ts'
+import type { SchedulePlace, ScheduleTiming } from '../../../services/schedules/port/schedules.ts'
+import {
+  changeSchedule,
+  getSchedule,
+  listSchedules,
+  scheduleRecord,
+  type ShownSchedule,
+} from '../../service/produce/schedules.ts'
+import { ProduceRequest } from '../../service/produce/write.ts'
+import { plainOptionsOf } from '../api/append-options.ts'
+import { ALREADY_SENT, endpoint, produceEndpoint, type Endpoint } from '../api/endpoint.ts'
+import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenOf } from '../api/paging.ts'
+import { flagParameter, idempotencyKey, topicParams } from '../api/parameters.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  PARTITION_MISSING,
+  TOPIC_MISSING,
+  UNREACHABLE,
+} from '../api/responses.ts'
+import {
+  dueShape,
+  scheduleNameSchema,
+  scheduleReceipt,
+  scheduleReceiptSchema,
+  SCHEDULING_CODES,
+  timingOf,
+} from '../api/schedule-schemas.ts'
+import { count, listSchema, recordInputSchema, time } from '../api/schemas.ts'
+import { validateFields } from '../api/validation.ts'
+import { fieldError, parseRecordWith } from '../records/batch-body.ts'
+import { contextOf, withContext } from '../records/inherited-headers.ts'
+import { draftJson } from '../records/record-json.ts'
+import { parseEncoded } from '../records/scheduled-body.ts'
+import { timeText } from '../records/timestamp.ts'
+import type { ApiRequest, Exchange } from '../server/context.ts'
+import { reserveUntilSent, sendJson } from '../server/response.ts'
+import { replayedHeaders } from './produce.ts'
+
+const { expectedKeyOffset: _, ...recordShape } = recordInputSchema.shape
+const scheduleParams = topicParams.extend({ schedule: scheduleNameSchema })
+
+const recurringShape = {
+  cron: z
+    .string()
+    .regex(/^[ -~]{1,200}$/, "expected a cron expression, such as '0 9 * * MON'")
+    .optional()
+    .describe(
+      'Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`.',
+    ),
+  timeZone: z
+    .string()
+    .regex(/^[\w/+-]{1,64}$/, 'expected a time zone, such as Europe/Berlin')
+    .optional()
+    .describe('The IANA time zone of `cron`. The default is UTC.'),
+  encoded: z
+    .string()
+    .optional()
+    .describe(
+      'Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it.',
+    ),
+}
+const ownFields = z.object({ ...dueShape, ...recurringShape })
+
+const scheduleInputSchema = z.strictObject({ ...ownFields.shape, ...recordShape }).openapi('ScheduleInput', {
+  description:
+    'A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn.',
+})
+
+const scheduleSchema = z
+  .object({
+    name: scheduleNameSchema,
+    at: time('When the record is due next.'),
+    ...recurringShape,
+    ...recordShape,
+  })
+  .openapi('Schedule', {
+    description: 'Only a caller that may read the topic gets the fields of the record.',
+  })
+
+const scheduleListSchema = listSchema(scheduleSchema)
+  .extend({
+    total: count('The number of schedules that the topic has.'),
+    problem: z.string().optional().describe('Why schedules that are due are still waiting.'),
+  })
+  .openapi('ScheduleList')
+
+const cancellationSchema = scheduleReceiptSchema
+  .omit({ duplicate: true })
+  .extend({
+    outcome: z.enum(['cancelled', 'too-late']).describe('`too-late`: the record has been appended.'),
+  })
+  .openapi('ScheduleCancellation')
+
+const replayed = replayedHeaders.pick({ 'Idempotency-Replayed': true })
+const READ_PROBLEMS = [
+  ...TOPIC_MISSING,
+  'no-leader',
+  'no-quorum',
+  'replica-behind',
+  'replica-damaged',
+] as const
+const CHANGE_PROBLEMS = [...READ_PROBLEMS, ...UNREACHABLE, 'not-enough-in-sync', 'disk-full'] as const
+
+export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
+  produceEndpoint({
+    route: {
+      method: 'put',
+      path: '/v1/topics/{topic}/schedules/{schedule}',
+      operationId: 'putSchedule',
+      tags: ['records'],
+      access: 'produce',
+      summary: 'Create or replace a named schedule',
+      description:
+        'The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an ' +
+        'outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it.',
+      request: {
+        params: scheduleParams,
+        headers: z.object({
+          'idempotency-key': idempotencyKey.describe(
+            'Makes retries of this request safe until 10 minutes after the schedule has ended.',
+          ),
+        }),
+        body: {
+          content: json(scheduleInputSchema, {
+            cron: '0 9 * * MON',
+            timeZone: 'Europe/Berlin',
+            value: { report: 'sales' },
+          }),
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse(
+          'Replaced, or an earlier attempt was already stored.',
+          scheduleReceiptSchema,
+          replayed,
+        ),
+        201: jsonResponse('Created.', scheduleReceiptSchema),
+      },
+      problems: [
+        ...CHANGE_PROBLEMS,
+        ...INVALID_BODY,
+        ...PARTITION_MISSING,
+        ...SCHEDULING_CODES,
+        'too-many-partitions',
+        'key-required',
+        'key-misplaced',
+        'record-too-large',
+        'topic-closed',
+        'upgrade-unfinished',
+      ],
+    },
+    body: 'batch',
+    async handle(request, { params, headers }) {
+      const write = new ProduceRequest(request, params.topic, request.body.length)
+      try {
+        const asked = {
+          name: params.schedule,
+          options: plainOptionsOf(request, headers),
+          ...parseSchedule(request),
+        }
+        const stored = await scheduleRecord(request, await write.findTopic(), asked)
+        return scheduleReceipt(request, stored.outcome === 'created' ? 201 : 200, params.topic, stored)
+      } finally {
+        write.end()
+      }
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/schedules',
+      operationId: 'listSchedules',
+      tags: ['records'],
+      access: 'see-topic',
+      summary: 'List the schedules of a topic by due time',
+      description:
+        'A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two ' +
+        'pages moves in the list, so it may appear twice, or not at all.',
+      request: {
+        params: topicParams,
+        query: pageQuery.extend({
+          encoded: flagParameter(
+            '`true` gives each record as `encoded`, for an exact copy. It needs the right to read.',
+          ),
+        }),
+      },
+      responses: { 200: jsonResponse('The page.', scheduleListSchema) },
+      problems: [...READ_PROBLEMS, 'invalid-cursor'],
+    },
+    handle: async ({ env: exchange, req }) => {
+      const { topic } = req.valid('param')
+      const { limit = LIST_LIMIT.default, pageToken, encoded = false } = req.valid('query')
+      if (encoded) exchange.authorize({ rule: 'read', topic })
+      const place = pageToken === undefined ? '0 0' : decodePageToken(pageToken, /^\d{1,15} \d{1,15}$/)
+      const from = place.split(' ').map(Number) as unknown as SchedulePlace
+      const { items, next, ...status } = await listSchedules(exchange, topic, { from, limit })
+      const rest = JSON.stringify({ nextPageToken: next && pageTokenOf(next.join(' ')), ...status })
+      return send(
+        exchange,
+        `{"items":[${items.map((item) => scheduleJson(item, encoded)).join(',')}],${rest.slice(1)}`,
+      )
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/schedules/{schedule}',
+      operationId: 'getSchedule',
+      tags: ['records'],
+      access: 'see-topic',
+      summary: 'Show a schedule',
+      description: 'A schedule without `cron` is gone once its record is appended.',
+      request: { params: scheduleParams },
+      responses: { 200: jsonResponse('The schedule.', scheduleSchema) },
+      problems: [...READ_PROBLEMS, 'schedule-not-found'],
+    },
+    handle: async ({ env: exchange, req }) => {
+      const { topic, schedule } = req.valid('param')
+      return send(exchange, scheduleJson(await getSchedule(exchange, topic, schedule), false))
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'post',
+      path: '/v1/topics/{topic}/schedules/{schedule}/run',
+      operationId: 'runSchedule',
+      tags: ['records'],
+      access: 'produce-keys',
+      summary: 'Make a schedule due now',
+      description: 'Its record is appended at once. A recurring schedule then continues with its next turn.',
+      request: { params: scheduleParams },
+      responses: { 202: jsonResponse('It is due.', scheduleReceiptSchema) },
+      problems: [...CHANGE_PROBLEMS, 'schedule-not-found', 'clocks-disagree'],
+    },
+    handle: async (c) => {
+      const { topic, schedule } = c.req.valid('param')
+      const { dueMs } = await changeSchedule(c.env, 'run', topic, schedule)
+      return c.json({ topic, schedule, at: timeText(dueMs), duplicate: false }, 202)
+    },
+  }),
+  endpoint({
+    route: {
+      method: 'delete',
+      path: '/v1/topics/{topic}/schedules/{schedule}',
+      operationId: 'cancelSchedule',
+      tags: ['records'],
+      access: 'produce-keys',
+      summary: 'Cancel a schedule',
+      description:
+        'After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule ' +
+        'has ended, so the request is safe to repeat. After that it is not found.',
+      request: { params: scheduleParams },
+      responses: { 200: jsonResponse('The schedule has ended.', cancellationSchema) },
+      problems: [...CHANGE_PROBLEMS, 'schedule-not-found'],
+    },
+    handle: async (c) => {
+      const { topic, schedule } = c.req.valid('param')
+      const { dueMs, outcome } = await changeSchedule(c.env, 'cancel', topic, schedule)
+      return c.json(
+        { topic, schedule, at: timeText(dueMs), outcome: outcome as 'cancelled' | 'too-late' },
+        200,
+      )
+    },
+  }),
+]
+
+/** Errors: those of `parseRecordWith` and `parseEncoded`. */
+function parseSchedule({ body, incoming }: ApiRequest) {
+  const { placed, hasRecord, others } = parseRecordWith(body, Object.keys(ownFields.shape))
+  const { cron, timeZone, encoded, ...due } = validateFields(ownFields, others)
+  const hint =
+    'Send {"delay":"10m","value":…}, {"at":"2030-01-31T09:00:00Z","value":…} or {"cron":"0 9 * * MON","value":…}.'
+  if ((cron ?? due.delay ?? due.at) === undefined)
+    throw fieldError('invalid-field', '', "The schedule has none of 'delay', 'at' and 'cron'.", hint)
+  if (cron === undefined && timeZone !== undefined)
+    throw fieldError(
+      'invalid-field',
+      '/timeZone',
+      "Only 'cron' has a time zone.",
+      "Give 'at' an offset, such as +01:00.",
+    )
+  if (encoded !== undefined && hasRecord)
+    throw fieldError(
+      'invalid-field',
+      '/encoded',
+      "The schedule has both 'encoded' and fields of a record.",
+      'Give one of the two.',
+    )
+  const recurrence = cron === undefined ? undefined : { cron: cron.trim(), timeZone: timeZone ?? 'UTC' }
+  const timing: ScheduleTiming = { ...timingOf(due, 'invalid-field'), recurrence }
+  if (encoded !== undefined) return { ...timing, placed: parseEncoded(encoded), isRestored: true }
+  return { ...timing, placed: { ...placed, draft: withContext(placed.draft, contextOf(incoming)) } }
+}
+
+function scheduleJson({ name, dueMs, recurrence, record }: ShownSchedule, isEncoded: boolean): string {
+  const members = { name, at: timeText(dueMs), ...recurrence }
+  if (record === undefined || isEncoded) return JSON.stringify({ ...members, encoded: record })
+  const draft = decodeScheduled(record)
+  return draftJson({ ...members, partition: draft.partition }, draft)
+}
+
+function send(exchange: Exchange, body: string) {
+  reserveUntilSent(exchange, body.length)
+  sendJson(exchange.outgoing, 200, body)
+  return ALREADY_SENT
+}

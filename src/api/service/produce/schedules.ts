@@ -1,0 +1,114 @@
+import { hash, randomUUID } from 'node:crypto'
+
+import { SynodError } from '../../../base/errors.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { grantedKeys, may } from '../../../services/access/grants.ts'
+import { requireWritableTopic } from '../../../services/log/port/log.ts'
+import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
+import type {
+  Schedule,
+  ScheduleChange,
+  SchedulePage,
+  ScheduleQuery,
+  ScheduleTiming,
+} from '../../../services/schedules/port/schedules.ts'
+import type { Caller } from '../caller.ts'
+import { findTopic } from '../topics.ts'
+import { isKeyProducer, ownerOf } from './key-producers.ts'
+import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
+
+// The rules for callers of `Schedules`. Whoever may produce a record may schedule it. Only a reader gets it back.
+
+/** Finding the turns of a cron expression costs about as much as this many requests. */
+const CRON_COST = 10
+
+export interface ScheduleRequest extends ScheduleTiming {
+  /** Without it, the schedule gets a name of its own. */
+  readonly name: string | undefined
+  readonly placed: PlacedDraft
+  readonly options: AppendOptions
+  /** A backup restores it. It may wait for a topic that takes no records yet. */
+  readonly isRestored?: boolean
+}
+
+/**
+ * Checks the record as a produce does, and stores its schedule. Call it within a `ProduceRequest`.
+ * Errors: 'invalid-parameter', and those of `Caller.authorize`, `planAppend`, `requireWritableTopic` and `Schedules.put`.
+ */
+export async function scheduleRecord(
+  caller: Caller,
+  topic: Topic,
+  { name: given, placed, options, isRestored, ...timing }: ScheduleRequest,
+): Promise<ScheduleChange & { readonly name: string }> {
+  // Names are shared by the whole topic, so a grant for keys cannot choose one.
+  caller.authorize({ rule: given === undefined ? 'produce-keys' : 'produce', topic: topic.name })
+  const { idempotency, expectedOffset, acks } = options
+  if (idempotency?.kind === 'producer' || expectedOffset !== undefined || acks === 'all')
+    throw new SynodError(
+      'invalid-parameter',
+      'A scheduled record takes no Producer-Id, Expected-Offset or acks=all.',
+      {
+        hint: 'To make retries safe, send an Idempotency-Key.',
+      },
+    )
+  if (isRestored !== true) requireWritableTopic(topic, true)
+  planAppend(caller, topic, placed, options)
+  if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
+  const attempt = [...ownerOf(caller.principal), idempotency?.key ?? randomUUID()]
+  const name = given ?? digestOf(attempt)
+  const request = {
+    ...timing,
+    name,
+    record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
+    requestId: digestOf([attempt, idempotency?.fingerprint]),
+    mayReplace: given !== undefined,
+  }
+  return { ...(await caller.ports.schedules.put(topic, request, caller.meter.holder)), name }
+}
+
+/** A grant for keys reaches only the schedules of its keys. Errors: those of `Caller.authorize`, `findTopic` and `Schedules`. */
+export async function changeSchedule(
+  caller: Caller,
+  change: 'cancel' | 'run',
+  topicName: string,
+  name: string,
+): Promise<ScheduleChange> {
+  const topic = await findTopic(caller, topicName)
+  caller.authorize({ rule: 'produce-keys', topic: topicName })
+  const keys = isKeyProducer(caller, topic)
+    ? grantedKeys(caller.principal.grants, 'produce', topicName)
+    : undefined
+  return caller.ports.schedules[change](topic, { name, keys }, caller.meter.holder)
+}
+
+/** A schedule as one caller may see it. */
+export type ShownSchedule = Omit<Schedule, 'record'> & { readonly record: string | undefined }
+
+/** Errors: those of `Caller.authorize`, `findTopic` and `Schedules.get`. */
+export async function getSchedule(caller: Caller, topicName: string, name: string): Promise<ShownSchedule> {
+  const topic = await findTopic(caller, topicName)
+  return shown(caller, topic, await caller.ports.schedules.get(topic, name, caller.meter.holder))
+}
+
+/** Errors: those of `Caller.authorize`, `findTopic` and `Schedules.list`. */
+export async function listSchedules(
+  caller: Caller,
+  topicName: string,
+  query: ScheduleQuery,
+): Promise<Omit<SchedulePage, 'items'> & { readonly items: readonly ShownSchedule[] }> {
+  const topic = await findTopic(caller, topicName)
+  const page = await caller.ports.schedules.list(topic, query, caller.meter.holder)
+  caller.meter.payScan(page.items.length)
+  return { ...page, items: page.items.map((schedule) => shown(caller, topic, schedule)) }
+}
+
+function shown(caller: Caller, topic: Topic, schedule: Schedule): ShownSchedule {
+  caller.authorize({ rule: 'see-topic', topic: topic.name })
+  // The broker has loaded the record either way.
+  caller.meter.pay('readBytesPerSecond', Buffer.byteLength(schedule.record, 'base64'))
+  return may(caller.principal.grants, 'read', topic.name) ? schedule : { ...schedule, record: undefined }
+}
+
+function digestOf(value: unknown): string {
+  return hash('sha256', JSON.stringify(value)).slice(0, 24)
+}

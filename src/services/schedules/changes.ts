@@ -1,0 +1,205 @@
+import { hash } from 'node:crypto'
+import { hasCode, ignoreExpected, SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import { notLeader } from '../../replication/errors.ts'
+import { includesKeys, patternOfKey } from '../access/key-patterns.ts'
+import {
+  SCHEDULE_LIMITS,
+  type PutSchedule,
+  type ScheduleChange,
+  type ScheduleTarget,
+} from './port/schedules.ts'
+import { costOf } from './schedule-table.ts'
+import type { ShardLog } from './shard-log.ts'
+import {
+  endedAs,
+  recordIn,
+  scheduleKey,
+  type PendingSchedule,
+  type ScheduleId,
+  type StoredSchedule,
+  type Versioned,
+} from './stored-schedule.ts'
+
+/** What one append takes. */
+const BATCH = { count: 1_000, bytes: 2 * 1024 * 1024 }
+const WAITING_MAX = 20_000
+
+/** Decides a change from the latest record of its schedule. It throws a SynodError to refuse. */
+export type ChangeRule = (before: Versioned<StoredSchedule> | undefined) => Decision
+
+interface Decision extends ScheduleChange {
+  readonly write?: StoredSchedule
+}
+
+interface Waiting {
+  readonly id: ScheduleId
+  readonly rule: ChangeRule
+  readonly resolve: (change: ScheduleChange) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** Stores the changes that callers ask of one shard. Those that wait together share an append. */
+export class ScheduleChanges {
+  readonly #shard: ShardLog
+  readonly #changed: () => void
+  #waiting: Waiting[] = []
+  #isRunning = false
+
+  constructor(shard: ShardLog, changed: () => void) {
+    this.#shard = shard
+    this.#changed = changed
+  }
+
+  /** Errors: 'overloaded', 'too-many-schedules', those of the rule and of `ShardLog`. */
+  submit(id: ScheduleId, rule: ChangeRule): Promise<ScheduleChange> {
+    return new Promise((resolve, reject) => {
+      if (this.#waiting.length >= WAITING_MAX)
+        throw new SynodError('overloaded', 'Too many changes of schedules are waiting.', {
+          retryAfterMs: 1_000,
+        })
+      this.#waiting.push({ id, rule, resolve, reject })
+      if (!this.#isRunning) void this.#run()
+    })
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    while (this.#waiting.length > 0) {
+      // If the table cannot be read, the changes behind this batch would only wait for the same error.
+      await this.#shard
+        .inTurn(() => this.#storeBatch())
+        .catch((error: unknown) => this.#waiting.splice(0).forEach(({ reject }) => reject(error)))
+      this.#changed()
+    }
+    this.#isRunning = false
+  }
+
+  async #storeBatch(): Promise<void> {
+    const decided = await this.#decideBatch()
+    const writes = [...decided.values()].flatMap(({ write }) => write ?? [])
+    try {
+      if (writes.length > 0) await this.#shard.write(writes)
+    } catch (error) {
+      // Another leader has written, so the router must ask that one.
+      for (const { reject } of decided.keys())
+        reject(hasCode(error, 'offset-mismatch') ? notLeader(undefined) : error)
+      return
+    }
+    for (const [{ resolve }, { outcome, dueMs }] of decided) resolve({ outcome, dueMs })
+    if (writes.length > 0) await this.#shard.follow('leader').catch(ignoreExpected)
+  }
+
+  /** A second change of a schedule waits for the next batch, because it depends on the first. */
+  async #decideBatch(): Promise<Map<Waiting, Decision>> {
+    const shard = this.#shard
+    const decided = new Map<Waiting, Decision>()
+    const [keys, later] = [new Set<string>(), [] as Waiting[]]
+    const added = { counts: new Map<GroupId, number>(), cost: 0 }
+    let bytes = 0
+    for (const waiting of this.#waiting.splice(0, BATCH.count)) {
+      const key = scheduleKey(waiting.id)
+      if (keys.has(key) || bytes >= BATCH.bytes) {
+        later.push(waiting)
+        continue
+      }
+      try {
+        const offset = shard.table.offsetOf(waiting.id)
+        const [before] = offset === undefined ? [] : await shard.read([offset], Infinity)
+        const decision = waiting.rule(before)
+        const { write } = decision
+        if (write?.state === 'pending') this.#checkRoom(write, before, added)
+        if (write !== undefined) keys.add(key)
+        for (const each of [before, write]) bytes += each?.state === 'pending' ? each.record.length : 0
+        decided.set(waiting, decision)
+      } catch (error) {
+        waiting.reject(error)
+      }
+    }
+    this.#waiting = [...later, ...this.#waiting]
+    return decided
+  }
+
+  /** `added` counts what the batch has added so far. */
+  #checkRoom(
+    schedule: PendingSchedule,
+    before: StoredSchedule | undefined,
+    added: { readonly counts: Map<GroupId, number>; cost: number },
+  ): void {
+    const { table } = this.#shard
+    const { topic, group, caller } = schedule
+    const replaced = before?.state === 'pending' ? before : undefined
+    const count = (added.counts.get(topic) ?? 0) + (replaced === undefined ? 1 : 0)
+    if (table.pendingCount(topic) + count > SCHEDULE_LIMITS.perTopic)
+      throw new SynodError(
+        'too-many-schedules',
+        `The topic already has ${SCHEDULE_LIMITS.perTopic} schedules.`,
+      )
+    const isOwn = replaced?.group === group && replaced.caller === caller
+    const cost = Math.max(0, costOf(schedule) - (isOwn ? costOf(replaced) : 0))
+    if (cost > 0 && !table.hasRoom(schedule, added.cost + cost))
+      throw new SynodError(
+        'too-many-schedules',
+        'The caller has used up its share of the room for schedules.',
+      )
+    added.counts.set(topic, count)
+    added.cost += cost
+  }
+}
+
+export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder: Holder): ChangeRule {
+  const { topic, name, requestId, recurrence, mayReplace } = request
+  // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no subject or address.
+  const owner = { group: holder.group, caller: hash('sha256', holder.caller, 'buffer')[0]! }
+  return (before) => {
+    if (before?.requestId === requestId) return { outcome: 'duplicate', dueMs: before.dueMs }
+    if (before !== undefined && !mayReplace)
+      throw new SynodError(
+        'idempotency-key-reused',
+        'This Idempotency-Key was already used for a different request.',
+      )
+    const record = Buffer.from(request.record, 'base64')
+    const write = { state: 'pending', topic, name, dueMs, requestId, ...owner, recurrence, record } as const
+    return { outcome: before?.state === 'pending' ? 'replaced' : 'created', dueMs, write }
+  }
+}
+
+export function cancelRule(target: ScheduleTarget): ChangeRule {
+  return (before) => {
+    if (before === undefined || before.state === 'pending') {
+      const schedule = pendingOf(before, target)
+      return { outcome: 'cancelled', dueMs: schedule.dueMs, write: endedAs('cancelled', schedule) }
+    }
+    return { outcome: before.state === 'appended' ? 'too-late' : 'cancelled', dueMs: before.dueMs }
+  }
+}
+
+export function runRule(target: ScheduleTarget, nowMs: number): ChangeRule {
+  return (before) => {
+    const schedule = pendingOf(before, target)
+    if (schedule.dueMs <= nowMs) return { outcome: 'due', dueMs: schedule.dueMs }
+    return { outcome: 'due', dueMs: nowMs, write: { ...schedule, dueMs: nowMs } }
+  }
+}
+
+/** Errors: 'schedule-not-found'. */
+export function pendingOf(
+  stored: StoredSchedule | undefined,
+  { name, keys }: ScheduleTarget,
+): PendingSchedule {
+  if (stored?.state !== 'pending') throw scheduleNotFound(name, stored?.state)
+  if (keys === undefined) return stored
+  const { key } = recordIn(stored)
+  if (key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))) return stored
+  throw scheduleNotFound(name)
+}
+
+export function scheduleNotFound(name: string, end?: 'appended' | 'cancelled'): SynodError {
+  const detail = {
+    appended: `The record of schedule '${name}' has already been appended.`,
+    cancelled: `Schedule '${name}' was cancelled.`,
+    unknown: `The topic has no schedule '${name}'.`,
+  }[end ?? 'unknown']
+  return new SynodError('schedule-not-found', detail)
+}

@@ -1,0 +1,151 @@
+import { ignoreExpected, SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import { hasKeyIndex } from '../../base/topic-settings.ts'
+import type { Topic } from '../../base/topic.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+import { requireWritableTopic } from '../log/port/log.ts'
+import { hashPartition } from '../log/port/partitioner.ts'
+import type { ScheduledRecord } from './port/scheduled-record.ts'
+import {
+  TRANSACTION_LIMITS,
+  type SingleTransaction,
+  type Transactions,
+} from '../transactions/port/transactions.ts'
+import { nextTurn } from './due-times.ts'
+import type { ShardLog } from './shard-log.ts'
+import {
+  endedAs,
+  recordIn,
+  type PendingSchedule,
+  type StoredSchedule,
+  type Versioned,
+} from './stored-schedule.ts'
+
+export const FIRING_COUNT_MAX = 1_000
+const BYTES_MAX = 1024 * 1024
+/** The next turn of an expression takes up to a millisecond to find. */
+const EXPRESSIONS_MAX = 25
+const PLAIN = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
+
+export interface FiringParts {
+  readonly shard: ShardLog
+  /** The shard's own group. */
+  readonly group: GroupId
+  readonly log: PartitionLog
+  readonly transactions: Transactions
+  /** Owns the transactions of this shard, whichever broker leads it. */
+  readonly holder: Holder
+}
+
+export interface FiringRequest {
+  readonly topic: Topic
+  /** It is at least this late, in epoch milliseconds. */
+  readonly nowMs: number
+  readonly countMax: number
+  /** The last attempt failed. */
+  readonly isRetry: boolean
+}
+
+/** Not a fault: a caller has changed a schedule while its record was on its way. The change wins. */
+export const SCHEDULE_CHANGED = new SynodError('overloaded', 'A schedule changed while it was due.')
+
+/** The schedules that fire together, their records by partition, and what becomes of each schedule. */
+interface Plan {
+  readonly due: Versioned<PendingSchedule>[]
+  readonly parts: Map<number, ScheduledRecord[]>
+  readonly next: StoredSchedule[]
+}
+
+/**
+ * Appends the first due records of one topic, and ends or advances their schedules, in one transaction. Returns their due times.
+ * Errors: `SCHEDULE_CHANGED`, and those of `Log.append` and `Transactions.begin`. After any of them, the log of the shard has the truth.
+ */
+export async function fire(parts: FiringParts, request: FiringRequest): Promise<number[]> {
+  const { shard, log, transactions, holder } = parts
+  const { topic, nowMs, countMax } = request
+  requireWritableTopic(topic, true)
+  const plan = planOf(request, await firstPending(shard, topic.partitions[0]!.group, nowMs, countMax))
+  if (plan.due.length === 0) throw SCHEDULE_CHANGED
+  const partitions = [...plan.parts.keys()]
+  // A transaction holds its room at the coordinator until a dead partition is back, so such attempts must not pile up.
+  if (request.isRetry)
+    for (const partition of partitions)
+      await log.resolve(topic, partition, { kind: 'end' }, { consistency: 'linearizable' })
+  const participants = [parts.group, ...partitions.map((partition) => topic.partitions[partition]!.group)]
+  const begun = (await transactions.begin({
+    idempotency: undefined,
+    participants,
+    holder,
+  })) as SingleTransaction
+  const { transaction } = begun
+  let committed: Promise<void> | undefined
+  try {
+    // The topic comes first. An open transaction in the shard holds up all its topics, so that part must be short.
+    await Promise.all(
+      [...plan.parts].map(([partition, records]) =>
+        log.append({ topic, partition, records, transaction, ...PLAIN }),
+      ),
+    )
+    await shard.inTurn(async () => {
+      if (!isUnchanged(shard, plan.due)) throw SCHEDULE_CHANGED
+      await shard.write(plan.next, transaction)
+      committed = begun.commit('')
+      committed.catch(ignoreExpected)
+      await shard.follow('leader')
+    })
+  } catch (error) {
+    if (committed === undefined) await begun.abort()
+    throw error
+  }
+  await committed
+  return plan.due.map(({ dueMs }) => dueMs)
+}
+
+/** Ends the first schedules of a deleted topic. */
+export function dropSchedules(shard: ShardLog, topic: GroupId): Promise<void> {
+  return shard.inTurn(async () => {
+    const schedules = await firstPending(shard, topic, Infinity, FIRING_COUNT_MAX)
+    if (schedules.length > 0) await shard.write(schedules.map((schedule) => endedAs('cancelled', schedule)))
+    await shard.follow('leader')
+  })
+}
+
+function isUnchanged({ table }: ShardLog, schedules: readonly Versioned<PendingSchedule>[]): boolean {
+  return schedules.every((schedule) => table.offsetOf(schedule) === schedule.offset)
+}
+
+async function firstPending(shard: ShardLog, topic: GroupId, untilMs: number, countMax: number) {
+  const places = shard.table.places(topic, [0, 0], countMax)
+  const offsets = places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
+  return (await shard.read(offsets, BYTES_MAX)).filter((stored) => stored?.state === 'pending')
+}
+
+function planOf({ topic, nowMs }: FiringRequest, schedules: readonly Versioned<PendingSchedule>[]): Plan {
+  const plan: Plan = { due: [], parts: new Map(), next: [] }
+  const turns = new Map<string, number | undefined>()
+  // Records without a key stay together, and so in order.
+  const anyPartition = nowMs % topic.partitions.length
+  for (const schedule of schedules) {
+    if (turns.size >= EXPRESSIONS_MAX || plan.parts.size + 1 >= TRANSACTION_LIMITS.singleParticipants) break
+    const record = recordIn(schedule)
+    const partition = partitionOf(topic, record) ?? anyPartition
+    if (!plan.parts.has(partition)) plan.parts.set(partition, [])
+    plan.parts.get(partition)!.push(record)
+    plan.due.push(schedule)
+    const { recurrence } = schedule
+    const expression = recurrence && `${recurrence.timeZone} ${recurrence.cron}`
+    // Counting from now skips the turns that an outage has missed.
+    if (expression !== undefined && !turns.has(expression))
+      turns.set(expression, nextTurn(recurrence!, nowMs))
+    const dueMs = expression === undefined ? undefined : turns.get(expression)
+    plan.next.push(dueMs === undefined ? endedAs('appended', schedule) : { ...schedule, dueMs })
+  }
+  return plan
+}
+
+/** The topic may have got more partitions, or a key index, since the record was scheduled. */
+function partitionOf({ config, partitions }: Topic, { key, partition }: ScheduledRecord): number | undefined {
+  if (key === undefined || (partition !== undefined && !hasKeyIndex(config))) return partition
+  return hashPartition(config.partitioner, key, partitions.length)
+}

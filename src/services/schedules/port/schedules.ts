@@ -1,0 +1,111 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { KeyPattern } from '../../access/key-patterns.ts'
+import type { TextOrBytes } from '../../log/port/record.ts'
+
+export const SCHEDULE_NAME = /^\w[\w.:@-]{0,199}$/
+export const SCHEDULE_YEARS_MAX = 10
+
+/** Tests lower these. */
+export const SCHEDULE_LIMITS = {
+  perTopic: 1_000_000,
+  /** What the topics of one shard share. */
+  roomBytes: 1.5 * 2 ** 30,
+  /** How long the end of a schedule is remembered, for retries and late cancellations. */
+  endedMs: 10 * 60_000,
+  endedPerTopic: 100_000,
+}
+
+/**
+ * Records that are appended to their topic when they are due. Each call works at any broker, and sees all changes that were
+ * confirmed before it. The caller checks rights. Errors of all calls: 'no-leader', 'no-quorum', 'overloaded'. A change can also
+ * fail with 'disk-full', 'not-enough-in-sync' and 'outcome-unknown'.
+ */
+export interface Schedules {
+  /**
+   * Creates or replaces a schedule. The caller has checked the record against the topic. Errors: 'too-many-schedules',
+   * 'idempotency-key-reused', 'upgrade-unfinished', 'clocks-disagree', and 'invalid-field' for a time that is out of reach.
+   */
+  put(topic: Topic, request: PutSchedule, holder: Holder): Promise<ScheduleChange>
+  /** Errors: 'schedule-not-found'. */
+  cancel(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
+  /** Makes a schedule due now. A recurring one then continues with its next turn. Errors: 'schedule-not-found', 'clocks-disagree'. */
+  run(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
+  /** Errors: 'schedule-not-found'. */
+  get(topic: Topic, name: string, holder: Holder): Promise<Schedule>
+  /** By due time, and then in the order of their last changes. */
+  list(topic: Topic, query: ScheduleQuery, holder: Holder): Promise<SchedulePage>
+  /**
+   * Cancels the schedules whose records have these keys, and those of deleted topics. Returns the parts of the internal log that
+   * may still hold their bytes.
+   */
+  erase(topic: Topic | undefined, keys: readonly TextOrBytes[], holder: Holder): Promise<ScheduleLogEnd[]>
+}
+
+export interface Recurrence {
+  readonly cron: string
+  /** An IANA name. */
+  readonly timeZone: string
+}
+
+/** It has `atMs` or `delayMs`, a `recurrence`, or both. The time then is that of the first turn. */
+export interface ScheduleTiming {
+  /** In epoch milliseconds. */
+  readonly atMs?: number | undefined
+  readonly delayMs?: number | undefined
+  readonly recurrence?: Recurrence | undefined
+}
+
+export interface PutSchedule extends ScheduleTiming {
+  readonly name: string
+  /** From `encodeScheduled`. */
+  readonly record: string
+  /** At most 255 bytes. If the last put of this name had the same one, nothing changes, even if the schedule has just ended. */
+  readonly requestId: string
+  /** If false, a name that another request has used gets 'idempotency-key-reused'. */
+  readonly mayReplace: boolean
+}
+
+export interface ScheduleTarget {
+  readonly name: string
+  /** A schedule whose record has another key counts as missing. Undefined allows any record. */
+  readonly keys: readonly KeyPattern[] | undefined
+}
+
+export interface ScheduleChange {
+  readonly outcome: 'created' | 'replaced' | 'duplicate' | 'due' | 'cancelled' | 'too-late'
+  /** In epoch milliseconds. */
+  readonly dueMs: number
+}
+
+export interface Schedule {
+  readonly name: string
+  /** In epoch milliseconds. */
+  readonly dueMs: number
+  readonly recurrence?: Recurrence | undefined
+  /** For `decodeScheduled`. */
+  readonly record: string
+}
+
+/** The place of a schedule in the list of its topic. Each change gives it a new offset. */
+export type SchedulePlace = readonly [dueMs: number, offset: number]
+
+export interface ScheduleQuery {
+  readonly from: SchedulePlace
+  readonly limit: number
+}
+
+export interface SchedulePage {
+  /** Fewer than the limit if they are large. */
+  readonly items: readonly Schedule[]
+  readonly next?: SchedulePlace | undefined
+  readonly total: number
+  /** Why schedules that are due have not been appended. */
+  readonly problem?: string | undefined
+}
+
+export interface ScheduleLogEnd {
+  readonly group: GroupId
+  readonly beforeOffset: number
+}

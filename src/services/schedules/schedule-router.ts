@@ -1,0 +1,116 @@
+import { crc32 } from 'node:zlib'
+import { hasCode, SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import type { Node } from '../../replication/node.ts'
+import { jsonCodec, type CallEffect } from '../../replication/routing/call.ts'
+import { keyHash } from '../log/port/key-hash.ts'
+import type { Metadata } from '../metadata/machine/metadata.ts'
+import type { ShardLookup } from '../transactions/transaction-router.ts'
+import { scheduleNotFound } from './changes.ts'
+import type { Schedules } from './port/schedules.ts'
+import type { ShardLeader } from './shard-leader.ts'
+
+const CALL_MS = 10_000
+
+/** The port at any broker. All schedules of a topic are in one shard, and calls run at its leader. */
+export function scheduleRouter(
+  node: Node<Metadata>,
+  shards: ShardLookup,
+  leaderOf: (group: GroupId) => ShardLeader,
+): Schedules {
+  const calls = defineCalls(node, leaderOf)
+  const find = async (topic: Topic) => shardOf(await shards.find(), topic)
+  const holding = async (topic: Topic, name: string) => {
+    const shard = await find(topic)
+    if (shard === undefined) throw scheduleNotFound(name)
+    return shard
+  }
+  return {
+    async put(topic, request, holder) {
+      shards.requireWritable()
+      return calls.put(shardOf(await shards.create(), topic)!, { ...request, topic: idOf(topic), holder })
+    },
+    cancel: async (topic, target, holder) =>
+      calls.cancel(await holding(topic, target.name), { ...target, topic: idOf(topic), holder }),
+    run: async (topic, target, holder) =>
+      calls.run(await holding(topic, target.name), { ...target, topic: idOf(topic), holder }),
+    get: async (topic, name, holder) =>
+      calls.get(await holding(topic, name), { name, topic: idOf(topic), holder }),
+    async list(topic, query, holder) {
+      const shard = await find(topic)
+      return shard === undefined
+        ? { items: [], total: 0 }
+        : calls.list(shard, { ...query, topic: idOf(topic), holder })
+    },
+    async erase(topic, keys, holder) {
+      const all = await shards.find()
+      const { clusterId } = node.metadata
+      const keyHashes = keys.map((key) => keyHash(clusterId, key))
+      const ends = all.map(async (shard) => {
+        const isHome = topic !== undefined && keys.length > 0 && shardOf(all, topic) === shard
+        const request = { topic: isHome ? idOf(topic) : undefined, clusterId, keyHashes, holder }
+        let step = { next: 0, isDone: false }
+        while (!step.isDone) step = await calls.erase(shard, { ...request, from: step.next })
+        return { group: shard.group, beforeOffset: step.next }
+      })
+      return (await Promise.all(ends)).filter(({ beforeOffset }) => beforeOffset > 0)
+    },
+  }
+}
+
+function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader) {
+  const define = <Request, Reply>(
+    name: string,
+    effect: (request: Request) => CallEffect,
+    method: (leader: ShardLeader) => (request: Request) => Promise<Reply>,
+  ) => {
+    const call = router.calls.define({
+      name: `schedules.${name}`,
+      request: jsonCodec<Request>(),
+      reply: jsonCodec<Reply>(),
+      effect,
+      run: (request, { group }) => method(leaderOf(group))(request),
+    })
+    return (shard: PartitionPlacement, request: Request & { readonly holder: Holder }) =>
+      router.atLeader(shard, call, request, CALL_MS, { holder: request.holder }).catch(throwUnconfirmed)
+  }
+  const always = (effect: CallEffect) => () => effect
+  return {
+    // A repeated put could undo what another caller has stored under that name meanwhile.
+    put: define(
+      'put',
+      ({ mayReplace }: Parameters<ShardLeader['put']>[0]) => (mayReplace ? 'not-idempotent' : 'idempotent'),
+      (leader) => leader.put.bind(leader),
+    ),
+    cancel: define('cancel', always('idempotent'), (leader) => leader.cancel.bind(leader)),
+    run: define('run', always('not-idempotent'), (leader) => leader.run.bind(leader)),
+    get: define('get', always('read-only'), (leader) => leader.get.bind(leader)),
+    list: define('list', always('read-only'), (leader) => leader.list.bind(leader)),
+    erase: define('erase', always('idempotent'), (leader) => leader.erase.bind(leader)),
+  }
+}
+
+function idOf({ partitions }: Topic): GroupId {
+  return partitions[0]!.group
+}
+
+/** The result must never change, because it decides where schedules are stored. */
+function shardOf(shards: readonly PartitionPlacement[], topic: Topic): PartitionPlacement | undefined {
+  return shards[crc32(String(idOf(topic))) % shards.length]
+}
+
+/** The words of the original are meant for producers. */
+function throwUnconfirmed(cause: unknown): never {
+  if (!hasCode(cause, 'outcome-unknown')) throw cause
+  throw new SynodError(
+    'outcome-unknown',
+    'The change of the schedule was not confirmed, so it may or may not be stored.',
+    {
+      hint: 'Repeat the request with the same Idempotency-Key, or look at the schedule.',
+      isSafeToRetry: cause.isSafeToRetry,
+      cause,
+    },
+  )
+}

@@ -1,0 +1,129 @@
+import { SynodError } from '../../base/errors.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { OneAtATime } from '../../base/time/one-at-a-time.ts'
+import { sharedRun } from '../../base/time/shared-run.ts'
+import type { Topic } from '../../base/topic.ts'
+import { notLeader } from '../../replication/errors.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+import { readableEnd, type ReadResult } from '../log/port/log.ts'
+import type { CommittedBatch } from '../log/port/record.ts'
+import type { TransactionRef } from '../log/port/transaction.ts'
+import { ScheduleTable } from './schedule-table.ts'
+import { scheduleAt, scheduleDraft, type StoredSchedule, type Versioned } from './stored-schedule.ts'
+
+const PAGE = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
+/** An open transaction normally ends within milliseconds. */
+const OPEN_TRANSACTION_MS = 2_000
+
+export interface ShardParts {
+  readonly log: PartitionLog
+  readonly clock: Clock
+  /** The internal topic. */
+  readonly topic: Topic
+  readonly partition: number
+  /** False for good once the leadership that this object belongs to has ended. */
+  readonly isLeading: () => boolean
+}
+
+/**
+ * One partition of `_synod.schedules`, as its leader sees it. The table changes only by reading the log, and every write has the
+ * condition that the log ends where the table does. So a late write, or one of a deposed leader, stores nothing.
+ */
+export class ShardLog {
+  readonly table = new ScheduleTable()
+  readonly #parts: ShardParts
+  readonly #turns = new OneAtATime()
+  #end = 0
+
+  constructor(parts: ShardParts) {
+    this.#parts = parts
+  }
+
+  /** The table has all records below this offset. */
+  get end(): number {
+    return this.#end
+  }
+
+  /** Runs the task alone, with a table that has every confirmed change. Errors: 'no-leader', 'no-quorum', and the task's. */
+  inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    return this.#turns.run(async () => {
+      await this.follow('linearizable')
+      return task()
+    })
+  }
+
+  /** Brings the table up to date. */
+  readonly refresh = sharedRun(() => this.inTurn(() => Promise.resolve()))
+
+  /** Only in a turn. Errors: those of `Log.append`. */
+  async write(schedules: readonly StoredSchedule[], transaction?: TransactionRef): Promise<void> {
+    const { log, topic, partition } = this.#parts
+    const records = schedules.map(scheduleDraft)
+    const options = { expectedOffset: this.#end, idempotency: undefined, acks: 'majority' } as const
+    await log.append({ topic, partition, records, transaction, ...options })
+  }
+
+  /** Only in a turn. Reads to the end of the log, and so waits for the outcome of open transactions. */
+  async follow(consistency: 'leader' | 'linearizable'): Promise<void> {
+    const { clock, isLeading } = this.#parts
+    for (let waitMs = 0; ; waitMs = OPEN_TRANSACTION_MS) {
+      const from = this.#end
+      const read = await this.#page(from, waitMs, waitMs === 0 ? consistency : 'leader')
+      // After a long pause, compaction may have removed tombstones that this table has not seen.
+      if (!isLeading()) throw notLeader(undefined)
+      const nowMs = clock.nowMs()
+      for (const stored of schedulesIn(read, from)) this.table.apply(stored, nowMs)
+      this.#end = read.nextOffset
+      if (this.#end >= readableEnd(read, true)) return
+      if (waitMs > 0 && this.#end === from)
+        throw new SynodError('no-quorum', 'The schedules wait for the coordinator of a transaction.')
+      // Loading a million schedules must not keep heartbeats and produces waiting.
+      if (this.#end > from) await new Promise<void>((resolve) => clock.soon(resolve))
+    }
+  }
+
+  /** The records at these offsets, until they have `bytesMax`. Undefined for one that was replaced and compacted meanwhile. */
+  async read(offsets: readonly number[], bytesMax: number, holder?: Holder) {
+    const { log, topic, partition } = this.#parts
+    const found: (Versioned<StoredSchedule> | undefined)[] = []
+    let batch: CommittedBatch | undefined
+    let bytes = 0
+    for (const offset of offsets) {
+      if (batch === undefined || offset < batch.baseOffset || offset >= batch.endOffset) {
+        const loaded = await log.batchAt(topic, partition, offset, holder)
+        batch = typeof loaded === 'number' ? undefined : loaded
+      }
+      const index = batch?.indexAt(offset) ?? 0
+      const stored = batch?.offsetOf(index) === offset ? scheduleAt(batch, index) : undefined
+      found.push(stored)
+      bytes += stored?.state === 'pending' ? stored.record.length : 0
+      if (bytes >= bytesMax) break
+    }
+    return found
+  }
+
+  /** One page of the log from an offset below `end`, with the records that later ones have replaced. */
+  async scan(from: number) {
+    const read = await this.#page(from, 0, 'leader')
+    return { schedules: [...schedulesIn(read, from)], next: read.nextOffset }
+  }
+
+  #page(fromOffset: number, waitMs: number, consistency: 'leader' | 'linearizable'): Promise<ReadResult> {
+    const { log, topic, partition } = this.#parts
+    return log.read({
+      topic,
+      partition,
+      fromOffset,
+      ...PAGE,
+      waitMs,
+      freshness: { consistency },
+      signal: undefined,
+    })
+  }
+}
+
+function* schedulesIn({ batches }: ReadResult, from: number): Generator<Versioned<StoredSchedule>> {
+  for (const batch of batches)
+    for (let index = batch.indexAt(from); index < batch.recordCount; index++) yield scheduleAt(batch, index)
+}

@@ -1,0 +1,99 @@
+// The records of `_synod.schedules`. The key is `TOPIC/NAME`. A pending schedule is the value, and a tombstone with one header ends it.
+import {
+  fromBytes,
+  implied,
+  oneOf,
+  optional,
+  remainingBytes,
+  shortText,
+  struct,
+  toBytes,
+  u8,
+  u64,
+} from '../../base/codec/layout.ts'
+import type { GroupId } from '../../base/ids.ts'
+import { ABSENT, SPAN } from '../log/port/record-spans.ts'
+import type { CommittedBatch, RecordDraft } from '../log/port/record.ts'
+import { SCHEDULED_RECORD, type ScheduledRecord } from './port/scheduled-record.ts'
+import type { Recurrence } from './port/schedules.ts'
+
+export interface ScheduleId {
+  /** The group of the topic's first partition. A new topic of the same name has another one, and the metadata knows if it is deleted. */
+  readonly topic: GroupId
+  readonly name: string
+}
+
+interface PendingFields {
+  readonly state: 'pending'
+  readonly dueMs: number
+  readonly requestId: string
+  /** Whose room it takes: the group of a `Holder`, and a hash of its caller. */
+  readonly group: string
+  readonly caller: number
+  readonly recurrence: Recurrence | undefined
+  /** In the layout `SCHEDULED_RECORD`. */
+  readonly record: Uint8Array
+}
+
+interface EndedFields extends Pick<PendingFields, 'dueMs' | 'requestId'> {
+  readonly state: 'appended' | 'cancelled'
+}
+
+export type PendingSchedule = ScheduleId & PendingFields
+export type StoredSchedule = PendingSchedule | (ScheduleId & EndedFields)
+/** Its offset is its version. */
+export type Versioned<Stored> = Stored & { readonly offset: number }
+
+const PENDING = struct<PendingFields>({
+  state: implied('pending'),
+  dueMs: u64,
+  requestId: shortText,
+  group: shortText,
+  caller: u8,
+  recurrence: optional(struct<Recurrence>({ cron: shortText, timeZone: shortText })),
+  record: remainingBytes,
+})
+const ENDED = struct<EndedFields>({
+  state: oneOf(['appended', 'cancelled']),
+  dueMs: u64,
+  requestId: shortText,
+})
+const NO_VALUE = new Uint8Array(0)
+
+export function scheduleKey({ topic, name }: ScheduleId): string {
+  return `${topic}/${name}`
+}
+
+export function scheduleDraft(stored: StoredSchedule): RecordDraft {
+  const fields = { key: scheduleKey(stored), contentType: undefined, timestampMs: undefined }
+  return stored.state === 'pending'
+    ? { ...fields, form: 'bytes', value: toBytes(PENDING, stored), headers: [] }
+    : { ...fields, form: 'tombstone', value: NO_VALUE, headers: [['end', toBytes(ENDED, stored)]] }
+}
+
+/** Decodes only this record of the batch. */
+export function scheduleAt(batch: CommittedBatch, index: number): Versioned<StoredSchedule> {
+  const { bytes, fields } = batch.spans(index, index + 1)
+  const field = (at: number) => bytes.subarray(fields[at], fields[at]! + fields[at + 1]!)
+  const key = field(SPAN.key).toString()
+  const slash = key.lastIndexOf('/')
+  const id = {
+    topic: Number(key.slice(0, slash)) as GroupId,
+    name: key.slice(slash + 1),
+    offset: batch.offsetOf(index),
+  }
+  return fields[SPAN.valueLength] === ABSENT
+    ? Object.assign(fromBytes(ENDED, field(SPAN.headers + 2)), id)
+    : Object.assign(fromBytes(PENDING, field(SPAN.value)), id)
+}
+
+export function recordIn({ record }: PendingSchedule): ScheduledRecord {
+  return fromBytes(SCHEDULED_RECORD, record)
+}
+
+export function endedAs(
+  state: EndedFields['state'],
+  { topic, name, dueMs, requestId }: PendingSchedule,
+): StoredSchedule {
+  return { topic, name, state, dueMs, requestId }
+}
