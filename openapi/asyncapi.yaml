@@ -1096,6 +1096,9 @@ components:
         - transactions-disabled
         - transaction-busy
         - too-many-transactions
+        - schedule-not-found
+        - too-many-schedules
+        - clocks-disagree
         - delivery-lost
         - invalid-delivery
       description: The machine-readable error code.
