@@ -172,7 +172,7 @@ export async function postRecords(
     // For a string, `fetch` would add a content type.
     bodySerializer: () => Buffer.from(text),
   })
-  return [await dataOf(call)]
+  return [(await dataOf(call)) as Schemas['Receipt']]
 }
 
 function entriesOf(object: unknown): [string, string][] {
