@@ -43,7 +43,7 @@ components:
         - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
         - 401: `unauthenticated`, `token-expired`
         - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`
         - 405: `method-not-allowed`
         - 406: `not-acceptable`
         - 408: `request-timeout`
@@ -55,10 +55,10 @@ components:
         - 415: `unsupported-media-type`
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
-        - 429: `rate-limited`, `too-many-transactions`
+        - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
+        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
-        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`
         - 504: `outcome-unknown`, `replica-behind`
         - 507: `topic-full`, `disk-full`
       content:
@@ -232,6 +232,9 @@ components:
         - transactions-disabled
         - transaction-busy
         - too-many-transactions
+        - schedule-not-found
+        - too-many-schedules
+        - clocks-disagree
         - delivery-lost
         - invalid-delivery
       description: The machine-readable error code.
@@ -3127,6 +3130,32 @@ components:
         config:
           $ref: "#/components/schemas/TopicConfigChange"
       additionalProperties: false
+    ScheduleReceipt:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        schedule:
+          type: string
+          pattern: ^\w[\w.:@-]{0,199}$
+          description: The name of a schedule.
+          example: weekly
+        at:
+          type: string
+          format: date-time
+          description: When the record is due.
+          example: 2026-01-31T12:00:00.000Z
+        duplicate:
+          type: boolean
+          description: An earlier attempt was already stored.
+      required:
+        - topic
+        - schedule
+        - at
+        - duplicate
     BatchReceipt:
       type: object
       properties:
@@ -3269,6 +3298,193 @@ components:
         - group
       additionalProperties: false
       description: Set `delivery`, and `done` or `rest`. The member of an ordered group sets `fence` and `done` instead, with the next records of one partition.
+    ScheduleInput:
+      type: object
+      properties:
+        delay:
+          type: string
+          pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+          description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+        at:
+          type: string
+          format: date-time
+          description: Append the record at this time, within 10 years. A time in the past means now.
+        cron:
+          type: string
+          pattern: ^[ -~]{1,200}$
+          description: "Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`."
+        timeZone:
+          type: string
+          pattern: ^[\w/+-]{1,64}$
+          description: The IANA time zone of `cron`. The default is UTC.
+        encoded:
+          type: string
+          description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
+        key:
+          type: string
+          description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
+        value:
+          description: Any JSON; kept byte for byte.
+        text:
+          type: string
+          description: "Instead of `value`: a string."
+        base64:
+          type: string
+          description: "Instead of `value`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+        headers:
+          type: object
+          additionalProperties:
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
+          example: 2026-01-31T12:00:00.000Z
+      additionalProperties: false
+      description: A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn.
+    ScheduleList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Schedule"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+        total:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of schedules that the topic has.
+          format: int64
+        problem:
+          type: string
+          description: Why schedules that are due are still waiting.
+      required:
+        - items
+        - total
+    Schedule:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^\w[\w.:@-]{0,199}$
+          description: The name of a schedule.
+          example: weekly
+        at:
+          type: string
+          format: date-time
+          description: When the record is due next.
+          example: 2026-01-31T12:00:00.000Z
+        cron:
+          type: string
+          pattern: ^[ -~]{1,200}$
+          description: "Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`."
+        timeZone:
+          type: string
+          pattern: ^[\w/+-]{1,64}$
+          description: The IANA time zone of `cron`. The default is UTC.
+        encoded:
+          type: string
+          description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
+        key:
+          type: string
+          description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
+        value:
+          description: Any JSON; kept byte for byte.
+        text:
+          type: string
+          description: "Instead of `value`: a string."
+        base64:
+          type: string
+          description: "Instead of `value`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+        headers:
+          type: object
+          additionalProperties:
+            type:
+              - string
+              - "null"
+          description: Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - name
+        - at
+      description: Only a caller that may read the topic gets the fields of the record.
+    ScheduleCancellation:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        schedule:
+          type: string
+          pattern: ^\w[\w.:@-]{0,199}$
+          description: The name of a schedule.
+          example: weekly
+        at:
+          type: string
+          format: date-time
+          description: When the record is due.
+          example: 2026-01-31T12:00:00.000Z
+        outcome:
+          type: string
+          enum:
+            - cancelled
+            - too-late
+          description: "`too-late`: the record has been appended."
+      required:
+        - topic
+        - schedule
+        - at
+        - outcome
     Page:
       type: object
       properties:
@@ -7062,6 +7278,15 @@ components:
       description: "`true` returns 307 if one other broker leads all partitions of the request."
       name: redirect
       in: query
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
     partition-path:
       schema:
         type: integer
@@ -7074,15 +7299,6 @@ components:
       description: The partition number, starting at 0.
       name: partition
       in: path
-    pageToken-query:
-      schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
-      required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
-      in: query
     consistency-query:
       schema:
         type: string
@@ -7264,6 +7480,16 @@ components:
       description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
       name: producer-gaps
       in: header
+    schedule-path:
+      schema:
+        type: string
+        pattern: ^\w[\w.:@-]{0,199}$
+        description: The name of a schedule.
+        example: weekly
+      required: true
+      description: The name of a schedule.
+      name: schedule
+      in: path
     prefix-query:
       schema:
         type: string
@@ -7515,6 +7741,12 @@ components:
         description: The same URL on that broker.
       required: true
       description: The same URL on that broker.
+    Idempotency-Replayed:
+      schema:
+        type: string
+        description: "`true` if an earlier request with this key was already stored."
+      required: false
+      description: "`true` if an earlier request with this key was already stored."
     Synod-Cluster:
       schema:
         type: string
@@ -7533,12 +7765,6 @@ components:
         description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
       required: false
       description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-    Idempotency-Replayed:
-      schema:
-        type: string
-        description: "`true` if an earlier request with this key was already stored."
-      required: false
-      description: "`true` if an earlier request with this key was already stored."
     ETag:
       schema:
         type: string
@@ -7839,7 +8065,7 @@ paths:
       tags:
         - records
       summary: "Append one record: the body is the value"
-      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
       x-problems:
         - topic-not-found
         - topic-deleted
@@ -7862,6 +8088,10 @@ paths:
         - outcome-unknown
         - topic-full
         - disk-full
+        - too-many-schedules
+        - clocks-disagree
+        - transactions-disabled
+        - invalid-field
         - malformed-json
       parameters:
         - $ref: "#/components/parameters/topic-path"
@@ -7888,6 +8118,22 @@ paths:
           required: false
           description: The target partition. By default it is chosen by key, or round-robin.
           name: partition
+          in: query
+        - schema:
+            type: string
+            pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+            description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+          required: false
+          description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+          name: delay
+          in: query
+        - schema:
+            type: string
+            format: date-time
+            description: Append the record at this time, within 10 years. A time in the past means now.
+          required: false
+          description: Append the record at this time, within 10 years. A time in the past means now.
+          name: at
           in: query
         - $ref: "#/components/parameters/acks-query"
         - $ref: "#/components/parameters/redirect-query"
@@ -7933,6 +8179,15 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Receipt"
+        "202":
+          description: Scheduled.
+          headers:
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleReceipt"
         "307":
           description: Another broker leads all partitions of the request.
           headers:
@@ -8337,6 +8592,199 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/BatchReceipt"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/schedules/{schedule}:
+    put:
+      operationId: putSchedule
+      tags:
+        - records
+      summary: Create or replace a named schedule
+      description: The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - outcome-unknown
+        - not-enough-in-sync
+        - disk-full
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - partition-not-found
+        - too-many-schedules
+        - clocks-disagree
+        - transactions-disabled
+        - too-many-partitions
+        - key-required
+        - key-misplaced
+        - record-too-large
+        - topic-closed
+        - upgrade-unfinished
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/schedule-path"
+        - schema:
+            type: string
+            pattern: ^[\x21-\x7e]{1,255}$
+            description: Makes retries of this request safe until 10 minutes after the schedule has ended.
+          required: false
+          description: Makes retries of this request safe until 10 minutes after the schedule has ended.
+          name: idempotency-key
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              cron: 0 9 * * MON
+              timeZone: Europe/Berlin
+              value:
+                report: sales
+            schema:
+              $ref: "#/components/schemas/ScheduleInput"
+      responses:
+        "200":
+          description: Replaced, or an earlier attempt was already stored.
+          headers:
+            Idempotency-Replayed:
+              $ref: "#/components/headers/Idempotency-Replayed"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleReceipt"
+        "201":
+          description: Created.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleReceipt"
+        default:
+          $ref: "#/components/responses/Problem"
+    get:
+      operationId: getSchedule
+      tags:
+        - records
+      summary: Show a schedule
+      description: A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - schedule-not-found
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/schedule-path"
+      responses:
+        "200":
+          description: The schedule.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Schedule"
+        default:
+          $ref: "#/components/responses/Problem"
+    delete:
+      operationId: cancelSchedule
+      tags:
+        - records
+      summary: Cancel a schedule
+      description: After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - outcome-unknown
+        - not-enough-in-sync
+        - disk-full
+        - schedule-not-found
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/schedule-path"
+      responses:
+        "200":
+          description: The schedule has ended.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleCancellation"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/schedules:
+    get:
+      operationId: listSchedules
+      tags:
+        - records
+      summary: List the schedules of a topic by due time
+      description: "A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - invalid-cursor
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - schema:
+            type: boolean
+            description: "`true` gives each record as `encoded`, for an exact copy. It needs the right to read."
+          required: false
+          description: "`true` gives each record as `encoded`, for an exact copy. It needs the right to read."
+          name: encoded
+          in: query
+      responses:
+        "200":
+          description: The page.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/topics/{topic}/schedules/{schedule}/run:
+    post:
+      operationId: runSchedule
+      tags:
+        - records
+      summary: Make a schedule due now
+      description: Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - outcome-unknown
+        - not-enough-in-sync
+        - disk-full
+        - schedule-not-found
+        - clocks-disagree
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/schedule-path"
+      responses:
+        "202":
+          description: It is due.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleReceipt"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/records:

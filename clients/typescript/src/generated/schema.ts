@@ -71,7 +71,7 @@ export interface paths {
         put?: never;
         /**
          * Append one record: the body is the value
-         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
          */
         post: operations["produceRecord"];
         delete?: never;
@@ -154,6 +154,74 @@ export interface paths {
          * @description Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
          */
         post: operations["runTransaction"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/schedules/{schedule}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show a schedule
+         * @description A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["getSchedule"];
+        /**
+         * Create or replace a named schedule
+         * @description The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+         */
+        put: operations["putSchedule"];
+        post?: never;
+        /**
+         * Cancel a schedule
+         * @description After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        delete: operations["cancelSchedule"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/schedules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the schedules of a topic by due time
+         * @description A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["listSchedules"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/schedules/{schedule}/run": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Make a schedule due now
+         * @description Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        post: operations["runSchedule"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1709,7 +1777,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -3509,6 +3577,26 @@ export interface components {
             partitions?: number;
             config?: components["schemas"]["TopicConfigChange"];
         };
+        ScheduleReceipt: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * @description The name of a schedule.
+             * @example weekly
+             */
+            schedule: string;
+            /**
+             * Format: date-time
+             * @description When the record is due.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            at: string;
+            /** @description An earlier attempt was already stored. */
+            duplicate: boolean;
+        };
         BatchReceipt: {
             results: components["schemas"]["Receipt"][];
         };
@@ -3595,6 +3683,149 @@ export interface components {
              * @enum {string}
              */
             rest?: "done";
+        };
+        /** @description A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn. */
+        ScheduleInput: {
+            /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
+            delay?: string;
+            /**
+             * Format: date-time
+             * @description Append the record at this time, within 10 years. A time in the past means now.
+             */
+            at?: string;
+            /** @description Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`. */
+            cron?: string;
+            /** @description The IANA time zone of `cron`. The default is UTC. */
+            timeZone?: string;
+            /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
+            encoded?: string;
+            /** @description Records with the same key stay in one partition, in order. */
+            key?: string;
+            /** @description Instead of `key`: any bytes, in base64. */
+            keyBase64?: string;
+            /** @description Any JSON; kept byte for byte. */
+            value?: unknown;
+            /** @description Instead of `value`: a string. */
+            text?: string;
+            /** @description Instead of `value`: any bytes, in base64. */
+            base64?: string;
+            /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
+            contentType?: string;
+            /**
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string | null;
+            };
+            /** @description More headers, with values of any bytes in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp. Readers see it, but the broker does not use it.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp?: string;
+        };
+        ScheduleList: {
+            items: components["schemas"]["Schedule"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+            /**
+             * Format: int64
+             * @description The number of schedules that the topic has.
+             */
+            total: number;
+            /** @description Why schedules that are due are still waiting. */
+            problem?: string;
+        };
+        /** @description Only a caller that may read the topic gets the fields of the record. */
+        Schedule: {
+            /**
+             * @description The name of a schedule.
+             * @example weekly
+             */
+            name: string;
+            /**
+             * Format: date-time
+             * @description When the record is due next.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            at: string;
+            /** @description Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`. */
+            cron?: string;
+            /** @description The IANA time zone of `cron`. The default is UTC. */
+            timeZone?: string;
+            /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
+            encoded?: string;
+            /** @description Records with the same key stay in one partition, in order. */
+            key?: string;
+            /** @description Instead of `key`: any bytes, in base64. */
+            keyBase64?: string;
+            /** @description Any JSON; kept byte for byte. */
+            value?: unknown;
+            /** @description Instead of `value`: a string. */
+            text?: string;
+            /** @description Instead of `value`: any bytes, in base64. */
+            base64?: string;
+            /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
+            contentType?: string;
+            /**
+             * @description Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string | null;
+            };
+            /** @description More headers, with values of any bytes in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp. Readers see it, but the broker does not use it.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp?: string;
+        };
+        ScheduleCancellation: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * @description The name of a schedule.
+             * @example weekly
+             */
+            schedule: string;
+            /**
+             * Format: date-time
+             * @description When the record is due.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            at: string;
+            /**
+             * @description `too-late`: the record has been appended.
+             * @enum {string}
+             */
+            outcome: "cancelled" | "too-late";
         };
         Page: {
             records: components["schemas"]["Record"][];
@@ -5905,7 +6136,7 @@ export interface components {
          *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-copy`, `invalid-delivery`
          *     - 401: `unauthenticated`, `token-expired`
          *     - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
-         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`
+         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `record-removed`, `key-not-found`, `group-not-found`, `schedule-not-found`
          *     - 405: `method-not-allowed`
          *     - 406: `not-acceptable`
          *     - 408: `request-timeout`
@@ -5917,10 +6148,10 @@ export interface components {
          *     - 415: `unsupported-media-type`
          *     - 416: `offset-out-of-range`
          *     - 426: `upgrade-required`
-         *     - 429: `rate-limited`, `too-many-transactions`
+         *     - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
+         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
-         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`
          *     - 504: `outcome-unknown`, `replica-behind`
          *     - 507: `topic-full`, `disk-full`
          */
@@ -5940,10 +6171,10 @@ export interface components {
         "group-path": string;
         /** @description `true` returns 307 if one other broker leads all partitions of the request. */
         "redirect-query": "true" | "false";
-        /** @description The partition number, starting at 0. */
-        "partition-path": number;
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
+        /** @description The partition number, starting at 0. */
+        "partition-path": number;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
@@ -5980,6 +6211,8 @@ export interface components {
         "webhook-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
+        /** @description The name of a schedule. */
+        "schedule-path": string;
         /** @description List only names with this prefix. */
         "prefix-query": string;
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
@@ -6035,14 +6268,14 @@ export interface components {
     headers: {
         /** @description The same URL on that broker. */
         Location: string;
+        /** @description `true` if an earlier request with this key was already stored. */
+        "Idempotency-Replayed": string;
         /** @description The id of the broker’s cluster. Empty until it has joined one. */
         "Synod-Cluster": string;
         /** @description The broker that leads the partition. */
         "Synod-Leader": string;
         /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
         "Record-Slot": string;
-        /** @description `true` if an earlier request with this key was already stored. */
-        "Idempotency-Replayed": string;
         /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
         ETag: string;
         "Cache-Control": string;
@@ -6314,6 +6547,10 @@ export interface operations {
                 keyBase64?: string;
                 /** @description The target partition. By default it is chosen by key, or round-robin. */
                 partition?: number;
+                /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
+                delay?: string;
+                /** @description Append the record at this time, within 10 years. A time in the past means now. */
+                at?: string;
                 /** @description `all` waits for every in-sync replica, in addition to a majority. */
                 acks?: components["parameters"]["acks-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
@@ -6372,6 +6609,16 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Receipt"];
+                };
+            };
+            /** @description Scheduled. */
+            202: {
+                headers: {
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleReceipt"];
                 };
             };
             /** @description Another broker leads all partitions of the request. */
@@ -6616,6 +6863,167 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["BatchReceipt"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getSchedule: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a schedule. */
+                schedule: components["parameters"]["schedule-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The schedule. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Schedule"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    putSchedule: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Makes retries of this request safe until 10 minutes after the schedule has ended. */
+                "idempotency-key"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a schedule. */
+                schedule: components["parameters"]["schedule-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "cron": "0 9 * * MON",
+                 *       "timeZone": "Europe/Berlin",
+                 *       "value": {
+                 *         "report": "sales"
+                 *       }
+                 *     }
+                 */
+                "application/json": components["schemas"]["ScheduleInput"];
+            };
+        };
+        responses: {
+            /** @description Replaced, or an earlier attempt was already stored. */
+            200: {
+                headers: {
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleReceipt"];
+                };
+            };
+            /** @description Created. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleReceipt"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    cancelSchedule: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a schedule. */
+                schedule: components["parameters"]["schedule-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The schedule has ended. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleCancellation"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    listSchedules: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: components["parameters"]["limit-query"];
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+                /** @description `true` gives each record as `encoded`, for an exact copy. It needs the right to read. */
+                encoded?: boolean;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The page. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    runSchedule: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a schedule. */
+                schedule: components["parameters"]["schedule-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description It is due. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleReceipt"];
                 };
             };
             default: components["responses"]["Problem"];
