@@ -47,7 +47,7 @@ export const CONDITIONS = {
   'schedules-waiting': {
     level: 'problem',
     advice: 'No record is lost. Remove the cause, and they are appended: synod schedule list TOPIC',
-    ended: 'No due schedule is waiting at this broker any more.',
+    ended: 'This broker no longer has due schedules that wait.',
   },
   'disk-slow': {
     level: 'warning',

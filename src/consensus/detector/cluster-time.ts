@@ -113,7 +113,7 @@ export class ClusterTime {
     const earliestMs = Math.round(monotonicMs + (lows[last] ?? -Infinity))
     const latestMs = Math.max(earliestMs, Math.round(monotonicMs + (highs[last] ?? Infinity)))
     if (latestMs - earliestMs > DOUBT_MS_MAX) return { earliestMs, latestMs, nowMs: undefined }
-    // A delay must not come out short, so the upper bound stands in for a wrong clock.
+    // A delay must not come out short, so the upper bound replaces a wrong clock.
     const isOwnWrong = ownMs < earliestMs - CLOCK_TOLERANCE_MS / 10 || ownMs > latestMs
     return { earliestMs, latestMs, nowMs: isOwnWrong ? latestMs : Math.max(ownMs, earliestMs) }
   }

@@ -119,7 +119,7 @@ function ownerOf({ group, caller }: PendingSchedule): Owner {
   return [group, String(caller)]
 }
 
-/** 104 bits, so that nobody finds a name with the hash of someone else's. */
+/** 104 bits, so that no caller finds a name with the hash of someone else's. */
 function nameHash(name: string): [number, number] {
   const hex = hash('sha256', name)
   return [Number.parseInt(hex.slice(0, 13), 16), Number.parseInt(hex.slice(13, 26), 16)]

@@ -21,7 +21,7 @@ export interface SchedulerParts extends FiringParts {
 }
 
 /** A topic whose last attempts did not all succeed. */
-interface Setback {
+interface Backoff {
   readonly countMax: number
   /** Undefined unless the last one failed. */
   readonly problem?: string
@@ -35,7 +35,7 @@ export class Scheduler {
   readonly #parts: SchedulerParts
   readonly #ticker: Ticker
   readonly #running = new Set<GroupId>()
-  readonly #setbacks = new Map<GroupId, Setback>()
+  readonly #backoffs = new Map<GroupId, Backoff>()
   #isLoaded = false
 
   constructor(parts: SchedulerParts) {
@@ -58,7 +58,7 @@ export class Scheduler {
   problemOf(topic: GroupId): string | undefined {
     const { earliestMs, latestMs, nowMs } = this.#parts.node.time.agreed()
     const dueMs = this.#parts.shard.table.nextDueMs(topic)
-    if (dueMs <= earliestMs) return this.#setbacks.get(topic)?.problem
+    if (dueMs <= earliestMs) return this.#backoffs.get(topic)?.problem
     return nowMs === undefined && dueMs < latestMs ? problemText(clocksDisagree()) : undefined
   }
 
@@ -78,8 +78,8 @@ export class Scheduler {
     const { shard, node } = this.#parts
     const [{ earliestMs }, monotonicMs] = [node.time.agreed(), node.clock.nowMs()]
     shard.table.forgetOldEnds(monotonicMs)
-    for (const topic of this.#setbacks.keys())
-      if (shard.table.pendingCount(topic) === 0) this.#setbacks.delete(topic)
+    for (const topic of this.#backoffs.keys())
+      if (shard.table.pendingCount(topic) === 0) this.#backoffs.delete(topic)
     const ready: (readonly [topic: GroupId, sinceMs: number])[] = []
     let waitMs = Infinity
     for (const topic of shard.table.topics()) {
@@ -87,13 +87,13 @@ export class Scheduler {
       if (this.#running.has(topic) || shard.table.pendingCount(topic) === 0) continue
       const dueInMs =
         node.metadata.groupStatus(topic) === 'deleted' ? 0 : shard.table.nextDueMs(topic) - earliestMs
-      const retryAtMs = this.#setbacks.get(topic)?.retryAtMs ?? -Infinity
+      const retryAtMs = this.#backoffs.get(topic)?.retryAtMs ?? -Infinity
       const inMs = Math.max(dueInMs, retryAtMs - monotonicMs)
       if (inMs > 0) waitMs = Math.min(waitMs, Math.ceil(inMs))
       else ready.push([topic, inMs])
     }
     this.#ticker.intervalMs = waitMs
-    const hasFailed = (topic: GroupId) => this.#setbacks.get(topic)?.problem !== undefined
+    const hasFailed = (topic: GroupId) => this.#backoffs.get(topic)?.problem !== undefined
     for (const [topic] of ready.sort(([, a], [, b]) => a - b)) {
       const rivals = [...this.#running].filter((other) => hasFailed(other) === hasFailed(topic))
       if (rivals.length < TOPICS_AT_ONCE) this.#attempt(topic, earliestMs).catch(node.fatal)
@@ -102,37 +102,37 @@ export class Scheduler {
 
   async #attempt(topic: GroupId, nowMs: number): Promise<void> {
     const { shard, node } = this.#parts
-    const setback = this.#setbacks.get(topic)
+    const backoff = this.#backoffs.get(topic)
     this.#running.add(topic)
     try {
-      await this.#fire(topic, nowMs, setback)
-      const countMax = GROWTH * (setback?.countMax ?? Infinity)
-      if (countMax >= FIRING_COUNT_MAX) this.#setbacks.delete(topic)
-      else this.#setbacks.set(topic, { countMax, pauseMs: 0, retryAtMs: node.clock.nowMs() })
+      await this.#fire(topic, nowMs, backoff)
+      const countMax = GROWTH * (backoff?.countMax ?? Infinity)
+      if (countMax >= FIRING_COUNT_MAX) this.#backoffs.delete(topic)
+      else this.#backoffs.set(topic, { countMax, pauseMs: 0, retryAtMs: node.clock.nowMs() })
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       // The transaction may have committed.
       await shard.refresh().catch(ignoreExpected)
       const isFault = error !== SCHEDULE_CHANGED
-      const pauseMs = Math.min(RETRY_MS.max, isFault && setback?.pauseMs ? 2 * setback.pauseMs : RETRY_MS.min)
+      const pauseMs = Math.min(RETRY_MS.max, isFault && backoff?.pauseMs ? 2 * backoff.pauseMs : RETRY_MS.min)
       const retry = { countMax: 1, pauseMs, retryAtMs: node.clock.nowMs() + pauseMs }
-      this.#setbacks.set(topic, isFault ? { ...retry, problem: problemText(error) } : retry)
+      this.#backoffs.set(topic, isFault ? { ...retry, problem: problemText(error) } : retry)
     }
     this.#running.delete(topic)
     this.wake()
   }
 
-  async #fire(group: GroupId, nowMs: number, setback: Setback | undefined): Promise<void> {
+  async #fire(group: GroupId, nowMs: number, backoff: Backoff | undefined): Promise<void> {
     const { shard, node, catchUp, appended } = this.#parts
     if (node.metadata.groupStatus(group) === 'unknown') await catchUp()
     const topic = node.metadata.partition(group)?.topic
     if (topic === undefined) return dropSchedules(shard, group)
-    const countMax = setback?.countMax ?? FIRING_COUNT_MAX
+    const countMax = backoff?.countMax ?? FIRING_COUNT_MAX
     const dueTimes = await fire(this.#parts, {
       topic,
       nowMs,
       countMax,
-      isRetry: setback?.problem !== undefined,
+      isRetry: backoff?.problem !== undefined,
     })
     const { earliestMs } = node.time.agreed()
     for (const dueMs of dueTimes) appended(Math.max(0, earliestMs - dueMs))

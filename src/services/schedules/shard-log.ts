@@ -22,7 +22,7 @@ export interface ShardParts {
   /** The internal topic. */
   readonly topic: Topic
   readonly partition: number
-  /** False for good once the leadership that this object belongs to has ended. */
+  /** Permanently false once the leadership that this object belongs to has ended. */
   readonly isLeading: () => boolean
 }
 

@@ -17,7 +17,7 @@ import { findTopic } from '../topics.ts'
 import { isKeyProducer, ownerOf } from './key-producers.ts'
 import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 
-// The rules for callers of `Schedules`. Whoever may produce a record may schedule it. Only a reader gets it back.
+// The rules for callers of `Schedules`. A caller that may produce a record may schedule it. Only a reader gets it back.
 
 /** Finding the turns of a cron expression costs about as much as this many requests. */
 const CRON_COST = 10
