@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import ipaddr from 'ipaddr.js'
 import { WorkQueue } from '../../base/pools/work-queue.ts'
+import type { Timers } from '../../base/time/clock.ts'
 import type { Member } from '../../base/topic.ts'
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6
@@ -14,11 +15,15 @@ const GLOBAL_IPV6 = ipaddr.parseCIDR('2000::/3')
 /** A connection to an unspecified address reaches this machine. */
 const NEVER = ['unspecified', 'multicast', 'broadcast']
 const DNS = { timeout: 2_000, tries: 2 }
+const SYSTEM_WAIT_MS = 5_000
+/** How long the addresses of the brokers are remembered, so that they cost no lookups for each request. */
+const BROKERS_KEPT_MS = 10_000
 
 /** The rules forbid this destination, so a retry cannot help until someone changes the URL or the settings. */
 export class ForbiddenDestination extends Error {}
 
 export interface DestinationOptions {
+  readonly clock: Timers
   /** The setting `webhooks.allow`: addresses, networks, and the word `loopback`. */
   readonly allow: readonly string[]
   /** The ports that this broker listens on. Other brokers probably use them too. */
@@ -33,11 +38,12 @@ export class Destinations {
   readonly #options: DestinationOptions
   readonly #allowed: readonly Network[]
   readonly #resolve: NonNullable<DestinationOptions['resolve']>
+  #brokers: { readonly atMs: number; readonly networks: Promise<readonly Network[]> } | undefined
 
   constructor(options: DestinationOptions) {
     this.#options = options
     this.#allowed = options.allow.flatMap((text) => (text === 'loopback' ? LOOPBACK : text)).map(networkIn)
-    this.#resolve = options.resolve ?? nameResolver()
+    this.#resolve = options.resolve ?? nameResolver(options.clock)
   }
 
   /**
@@ -77,11 +83,18 @@ export class Destinations {
       +new URL(each.publicUrl).port,
     ])
     if (![...ports, ...this.#options.ownPorts].includes(port)) return () => false
-    const hosts = [...new Set(brokers.map(({ internalHost }) => internalHost))]
+    const atMs = this.#options.clock.nowMs()
+    if (this.#brokers === undefined || atMs > this.#brokers.atMs + BROKERS_KEPT_MS)
+      this.#brokers = { atMs, networks: this.#brokerNetworks() }
+    const networks = await this.#brokers.networks
+    return (address) => networks.some((network) => contains(network, address))
+  }
+
+  async #brokerNetworks(): Promise<readonly Network[]> {
+    const hosts = [...new Set(this.#options.brokers().map(({ internalHost }) => internalHost))]
     const remote = await Promise.all(hosts.map((host) => this.#lookUp(host, 'brokers').catch(() => [])))
     const local = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
-    const networks = [...LOOPBACK, ...local, ...remote.flat()].map(networkIn)
-    return (address) => networks.some((network) => contains(network, address))
+    return [...LOOPBACK, ...local, ...remote.flat()].map(networkIn)
   }
 
   async #lookUp(host: string, owner: string): Promise<readonly string[]> {
@@ -115,7 +128,7 @@ function contains([start, bits]: Network, address: Address): boolean {
  * The system's resolver blocks a thread that LevelDB and the lookups of peers need too, for as long as a name server likes. So
  * it only gets the names that the DNS has denied, such as those in /etc/hosts or below a search domain, and one at a time.
  */
-function nameResolver(): NonNullable<DestinationOptions['resolve']> {
+function nameResolver(clock: Timers): NonNullable<DestinationOptions['resolve']> {
   const unit = 'places for lookups of names'
   const system = new WorkQueue({ name: 'webhook-lookups', unit, capacity: 256, runningMax: 1 })
   let dns: Resolver | undefined
@@ -127,6 +140,7 @@ function nameResolver(): NonNullable<DestinationOptions['resolve']> {
     const [{ reason }] = answers as unknown as [{ reason?: NodeJS.ErrnoException }]
     if (reason?.code === 'ETIMEOUT') throw reason
     const holder = { group: owner, caller: host, isAdmin: false }
-    return (await system.run(holder, () => lookup(host, { all: true }))).map(({ address }) => address)
+    const wait = { clock, ms: SYSTEM_WAIT_MS, error: () => system.places.overloaded() }
+    return (await system.run(holder, () => lookup(host, { all: true }), wait)).map(({ address }) => address)
   }
 }

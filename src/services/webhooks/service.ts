@@ -37,6 +37,7 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
   const { clock, logger, metadata, wallMs } = node
   return ({ metadataGroup, controller, groups, coordinators }: Uses) => {
     const destinations = new Destinations({
+      clock,
       allow: config.webhooks.allow,
       ownPorts: [config.public.port, config.management.port, config.kafka.port],
       brokers: () => metadata.brokers(),

@@ -23,6 +23,8 @@ const FETCH_RETRY_MS = 1_000
 /** After this many failures in a row, the worker sends one request at a time. Each further one lengthens the pause between them. */
 const FAILURES_BEFORE_PROBING = 10
 const PROBE_PAUSE_MS = { step: 100, max: 5_000, askedMax: 60_000 }
+/** A request that fails after this time has held its room in vain. */
+const HANGING_MS = 1_000
 
 /** What the workers of a broker share. */
 export interface WebhookHost {
@@ -52,6 +54,7 @@ export class WebhookWorker {
   #runningCount = 0
   #failureCount = 0
   #probeAtMs = 0
+  #isHanging = false
   /** The cost of a record that was given back for lack of room, or 0. */
   #missingBytes = 0
   #wake = (): void => {}
@@ -163,7 +166,10 @@ export class WebhookWorker {
   ) {
     this.#runningCount++
     this.#meter().pay('readBytesPerSecond', event.body.length)
-    const outcome = await this.#host.send(this.webhook, event, timeoutMs, lease.signal)
+    const { clock, send } = this.#host
+    const startMs = clock.nowMs()
+    const outcome = await send(this.webhook, event, timeoutMs, lease.signal)
+    this.#isHanging = outcome.failure !== undefined && clock.nowMs() - startMs >= HANGING_MS
     // A request that the broker has cancelled says nothing about the receiver.
     if (outcome.status !== undefined || !lease.signal.aborted) {
       this.#count(outcome)
@@ -225,10 +231,10 @@ export class WebhookWorker {
     }
   }
 
-  /** An owner's failing webhooks have a share of their own, so that they cannot crowd out its healthy ones. */
+  /** An owner's hanging webhooks have a share of their own, so that they cannot crowd out its healthy ones. */
   #user(): RoomUser {
     const { group } = this.webhook.owner
-    return { owner: this.#failureCount > 0 ? `failing ${group}` : group, webhook: webhookKey(this.webhook) }
+    return { owner: this.#isHanging ? `hanging ${group}` : group, webhook: webhookKey(this.webhook) }
   }
 
   #meter(): Meter {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SYSTEM_CLOCK as clock } from '../../../src/base/time/clock.ts'
 import { Destinations, type DestinationOptions } from '../../../src/services/webhooks/destinations.ts'
 
 const DNS: Readonly<Record<string, string[]>> = {
@@ -13,7 +14,14 @@ const DNS: Readonly<Record<string, string[]>> = {
 
 function check(url: string, options: Partial<DestinationOptions> = {}) {
   const resolve = (host: string) => Promise.resolve(DNS[host]!)
-  const destinations = new Destinations({ allow: [], ownPorts: [], brokers: () => [], resolve, ...options })
+  const destinations = new Destinations({
+    clock,
+    allow: [],
+    ownPorts: [],
+    brokers: () => [],
+    resolve,
+    ...options,
+  })
   return destinations.addressesOf(new URL(url), 'owner')
 }
 

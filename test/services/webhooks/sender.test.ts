@@ -12,7 +12,13 @@ const NOW_MS = Date.parse('2030-01-01T00:00:00Z')
 const BEARER = 'Bearer 0123456789abcdef'
 
 function openSender(t: TestContext, options: Partial<DestinationOptions> = {}) {
-  const destinations = new Destinations({ allow: ['127.0.0.1'], ownPorts: [], brokers: () => [], ...options })
+  const destinations = new Destinations({
+    clock: SYSTEM_CLOCK,
+    allow: ['127.0.0.1'],
+    ownPorts: [],
+    brokers: () => [],
+    ...options,
+  })
   const sender = new WebhookSender(destinations, { clock: SYSTEM_CLOCK, wallMs: () => NOW_MS })
   t.after(() => sender.stop())
   return (url: string, timeoutMs = 60_000, body = Buffer.from('{}')) => {

@@ -13,6 +13,7 @@ const start = (requestId: string, wish: object) => ({
 
 const KEY = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'ops', createdAtMs: 6 }
 const BY_KEY = { principal: `key:${KEY.id}`, keyId: KEY.id }
+const WEBHOOK = { name: 'a', topicId: 't1', webhook: 'shop' }
 const ISSUER = { version: 'v1', rules: [{ claim: 'sub', value: 'ada', grants: ['admin'] }], blocked: [] }
 
 /** A log in which every kind of command changes the metadata. */
@@ -89,6 +90,19 @@ export const SAMPLE_LOG = [
     by: BY_KEY,
   },
   { kind: 'reportErasure', operation: 'op6', stepsDone: 1, recordCount: 3, problem: 'It is waiting.' },
+  {
+    kind: 'putWebhook',
+    ...WEBHOOK,
+    secret: 'first',
+    keepsSecret: true,
+    atMs: 9,
+    graceMs: 5,
+    url: 'https://shop.example',
+    headers: { 'X-Shop': 'eu' },
+    owner: { id: 'key:a', group: 'key:a', readBytesPerSecond: 1_024 },
+  },
+  { kind: 'rotateWebhookSecret', ...WEBHOOK, secret: 'second', atMs: 10, graceMs: 5 },
+  { kind: 'deleteWebhook', ...WEBHOOK },
   {
     kind: 'revokeKey',
     id: KEY.id,

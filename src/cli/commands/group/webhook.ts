@@ -25,7 +25,7 @@ const ROUTE = '/v1/topics/{topic}/webhooks/{webhook}'
 const SECRET_VARIABLE = 'SYNOD_WEBHOOK_SECRET'
 const SECRET_HELP = `\nTo choose the secret yourself, set ${SECRET_VARIABLE}.`
 const GROUP_HELP = `
-A webhook is a consumer group, so synod group has more for it, such as seek, records and errors:
+A webhook is a consumer group, so the commands for groups work too, such as seek, records and errors:
   synod group errors TOPIC ${webhookGroup('NAME')}`
 
 export function addWebhook(program: Command, output: Output): void {
