@@ -50,7 +50,7 @@ export class WebhookDirectory implements Webhooks {
       // A name that does not resolve yet is no error, because each connection is checked again.
       if (!(error instanceof ForbiddenDestination)) return
       throw new SynodError('invalid-field', `The webhook cannot use this URL: ${error.message}`, {
-        hint: 'Use a public HTTPS URL. For a receiver in your own network, an operator adds its address to webhooks.allow at every broker.',
+        hint: 'Use a public HTTPS URL. A receiver in your own network needs its address in webhooks.allow at every broker, and a port that no broker uses there.',
       })
     })
     await controller.commit({ kind: 'dryRun', request: this.#putRequest(ref, spec, by) })

@@ -23,7 +23,7 @@ const FETCH_RETRY_MS = 1_000
 /** After this many failures in a row, the worker sends one request at a time. Each further one lengthens the pause between them. */
 const FAILURES_BEFORE_PROBING = 10
 const PROBE_PAUSE_MS = { step: 100, max: 5_000, askedMax: 60_000 }
-/** A request that fails after this time has held its room in vain. */
+/** A request that fails after this time counts as hanging. */
 const HANGING_MS = 1_000
 
 /** What the workers of a broker share. */

@@ -164,6 +164,7 @@ test('when requests fail', async (t) => {
     )
     await produce({ text: 'a' })
     await shows({ failure: 'Status 429.' })
+    assert.equal((await api.get(group)).body.verdict.state, 'retrying')
     const [{ attempts, nextAttemptAt }] = (await api.get(`${group}/records?state=waiting`).expect(200)).body
       .items
     assert.equal(attempts, 1)

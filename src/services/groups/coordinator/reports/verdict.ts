@@ -123,7 +123,9 @@ const RULES: readonly Rule[] = [
   ['parked', ({ parked }) => parked > 0, parkedText],
   [
     'retrying',
-    ({ retrying, lagMs }) => retrying > 0 && (lagMs === 0 || lagMs >= FRESH_MS),
+    // A new webhook whose URL is wrong must not look fine, even for a moment.
+    ({ retrying, lagMs, name, lately }) =>
+      retrying > 0 && (lagMs === 0 || lagMs >= FRESH_MS || (isWebhookGroup(name) && lately.done === 0)),
     (facts) => (isBehind(facts) ? behind(facts) : ''),
   ],
   [
