@@ -9,7 +9,7 @@ import { VERSION } from '../../../../src/base/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
 const PAGE_BYTES_MAX = 150_000
-const WITH_PROGRAMS = /^(?:produce|ingest|subscribe|openSession|fetch)/
+const WITH_PROGRAMS = /^(?:produce(?:Record|Batch)|ingest|subscribe|openSession|fetch)/
 
 function textOf(html: string): string {
   const entities = { lt: '<', gt: '>', quot: '"', '#39': "'", amp: '&' }
