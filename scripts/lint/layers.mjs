@@ -24,7 +24,7 @@ export const ORDER = {
     'client',
     'supervisor',
     'dev',
-    ['doctor', 'kubernetes', 'tls', 'transfer', 'worker'],
+    ['backup', 'doctor', 'kubernetes', 'tls', 'transfer', 'worker'],
     'commands',
   ],
   'src/api/service': [

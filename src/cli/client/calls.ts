@@ -74,12 +74,16 @@ export function getTopic({ api }: ClusterClient, topic: string): Promise<Schemas
   return dataOf(api.GET('/v1/topics/{topic}', { params: { path: { topic } } }))
 }
 
-export async function listTopicNames({ api }: ClusterClient, prefix = ''): Promise<string[]> {
-  const names: string[] = []
+export async function listTopics({ api }: ClusterClient, prefix = ''): Promise<Schemas['TopicSummary'][]> {
+  const topics: Schemas['TopicSummary'][] = []
   const filter = { limit: 1_000, ...(prefix === '' ? {} : { prefix }) }
   const load = (page: object) => dataOf(api.GET('/v1/topics', { params: { query: { ...filter, ...page } } }))
-  for await (const { items } of pages(load)) names.push(...items.map(({ name }) => name))
-  return names
+  for await (const { items } of pages(load)) topics.push(...items)
+  return topics
+}
+
+export async function listTopicNames(cluster: ClusterClient, prefix = ''): Promise<string[]> {
+  return (await listTopics(cluster, prefix)).map(({ name }) => name)
 }
 
 /** Undefined if a partition does not respond. */

@@ -8,6 +8,7 @@ import {
   type StreamOptions,
   type SynodClient,
 } from '../../../clients/typescript/src/client.ts'
+import { COPY_TYPE } from '../../services/log/port/copy.ts'
 import { CommandError } from '../process/errors.ts'
 import type { ClientCredentials } from './credentials.ts'
 import { explainFailure, UnreachableError } from './errors.ts'
@@ -53,9 +54,9 @@ export class ClusterClient {
     return copy
   }
 
-  /** The same credentials and settings at other brokers. */
-  at(urls: readonly string[]): ClusterClient {
-    const copy = new ClusterClient(urls, this.credentials)
+  /** The same settings at other brokers, or with other credentials. */
+  at(urls: readonly string[], credentials = this.credentials): ClusterClient {
+    const copy = new ClusterClient(urls, credentials)
     copy.#settings = this.#settings
     return copy
   }
@@ -90,8 +91,8 @@ export class ClusterClient {
     const { callOptions, explain } = this.#beginCall()
     try {
       const response = await this.#client.send(request, callOptions)
-      if (response.status === 204 || response.headers.get('content-type')?.includes('json') === true)
-        return response
+      const type = response.headers.get('content-type') ?? ''
+      if (response.status === 204 || type.includes('json') || type === COPY_TYPE) return response
       throw new NoResponse('Not a broker.', { url: this.url, cause: new Error('the response is not JSON') })
     } catch (error) {
       const failure = explain(error)

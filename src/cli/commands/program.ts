@@ -28,6 +28,10 @@ const COMMANDS: Readonly<
     summary: 'send the records of a topic to a URL',
     load: async () => (await import('./group/webhook.ts')).addWebhook,
   },
+  backup: {
+    summary: 'back up a running cluster to a folder or to S3, and restore it',
+    load: async () => (await light()).addBackup,
+  },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
     load: async () => (await light()).addPartition,

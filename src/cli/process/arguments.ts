@@ -15,10 +15,12 @@ export function collectValues(text: string, before: readonly string[] = []): str
   return [...before, text]
 }
 
+export const RETRY_SECONDS = 30
+
 export function retrySecondsOption(): Option {
   return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
     .argParser(parseWhole)
-    .default(30)
+    .default(RETRY_SECONDS)
 }
 
 const UNITS_BYTES: Readonly<Record<string, number>> = {

@@ -3,7 +3,16 @@ import { SingleBar } from 'cli-progress'
 /** Starts a progress bar on standard error, if that is a terminal. */
 export function progressBar(format: string, total: number): SingleBar | undefined {
   if (!process.stderr.isTTY) return undefined
-  const bar = new SingleBar({ format, stream: process.stderr, clearOnComplete: true, hideCursor: true })
+  // The bar changes no mode of the terminal, because Ctrl-C would leave it that way.
+  const bar = new SingleBar({
+    format,
+    stream: process.stderr,
+    clearOnComplete: true,
+    linewrap: true,
+    barsize: 24,
+    barCompleteChar: '█',
+    barIncompleteChar: '░',
+  })
   bar.start(total, 0, { recordCount: 0 })
   return bar
 }

@@ -34,6 +34,12 @@ export function countText(count: number, singular: string, plural = `${singular}
   return `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
 }
 
+/** 'a, b and c', or 'a, b, c and 7 more'. */
+export function namesText(names: readonly string[]): string {
+  const shown = names.length > 4 ? [...names.slice(0, 3), `${names.length - 3} more`] : names
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+}
+
 /** 90_000 -> '90 s'. Uses the largest unit that fits at least twice. */
 export function durationText(ms: number): string {
   const units = { days: 86_400_000, h: 3_600_000, min: 60_000, s: 1_000 }

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
+import { open, rm, type FileHandle } from 'node:fs/promises'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import type { RecordLine } from '../../../clients/typescript/src/client.ts'
 import { checkSameTopic, getTopic, fetchPartitionPage, resolveOffset } from '../client/calls.ts'
@@ -9,6 +9,7 @@ import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
+import { PRIVATE_FILE_MODE, replaceFile } from '../process/private-file.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
 import { countText } from '../process/text.ts'
 
@@ -187,8 +188,6 @@ interface ExportProgress {
 
 /** After a crash, about this many bytes at most are exported again. */
 const CHECKPOINT_BYTES = 16 * 1024 * 1024
-/** Records may be confidential, so only their owner can read the files. */
-const PRIVATE = 0o600
 
 function progressFile(file: string): string {
   return `${file}.progress`
@@ -231,7 +230,7 @@ class ExportFile {
       })
     try {
       await writeProgress(path, progress)
-      return new ExportFile(path, progress, await open(path, 'wx', PRIVATE))
+      return new ExportFile(path, progress, await open(path, 'wx', PRIVATE_FILE_MODE))
     } catch (error) {
       throw unwritable(path, error)
     }
@@ -239,7 +238,7 @@ class ExportFile {
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
     // The export may have been interrupted before it created the file.
-    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE).catch((error: unknown) => {
+    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE_FILE_MODE).catch((error: unknown) => {
       throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
     })
     const { size } = await handle.stat()
@@ -287,11 +286,8 @@ class ExportFile {
   }
 }
 
-/** Replaces the progress file atomically. */
-async function writeProgress(path: string, progress: ExportProgress): Promise<void> {
-  const draft = `${progressFile(path)}.new`
-  await writeFile(draft, JSON.stringify(progress), { flush: true, mode: PRIVATE })
-  await rename(draft, progressFile(path))
+function writeProgress(path: string, progress: ExportProgress): Promise<void> {
+  return replaceFile(progressFile(path), JSON.stringify(progress))
 }
 
 function unwritable(path: string, cause: unknown, hint?: string): CommandError {

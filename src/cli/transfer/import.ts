@@ -11,6 +11,7 @@ import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
+import { sideBySide } from '../process/side-by-side.ts'
 import { countText } from '../process/text.ts'
 import { postRecords, recordOfLine, type ImportedRecord, type ImportPlacement } from './record-line.ts'
 
@@ -104,14 +105,12 @@ class Loader {
 
   /** Sends partitions concurrently, each in order. */
   async store(records: readonly ImportedRecord[]): Promise<void> {
-    await settled(
-      batchesByPartition(records).map(async (batches) => {
+    await sideBySide(batchesByPartition(records), Infinity, async (batches) => {
         for (const batch of batches)
           await this.#send(batch).catch((error: unknown) => {
             throw atLines(error, batch, this.#resumeHint)
           })
-      }),
-    )
+      })
   }
 
   /** Errors: 'sequence-gap' if the cluster lacks earlier records of this producer. */
@@ -168,11 +167,6 @@ function batchesByPartition(records: readonly ImportedRecord[]): Batch[][] {
 function idOfChosen(id: string, { partitionCount, isRepartitioned }: ImportPlacement): string {
   const hash = createHash('sha256').update(JSON.stringify([id, partitionCount, isRepartitioned]))
   return `import-${hash.digest('hex').slice(0, 48)}`
-}
-
-/** Throws the first failure only after all requests have ended, so that the final count is complete. */
-async function settled(works: readonly Promise<void>[]): Promise<void> {
-  for (const result of await Promise.allSettled(works)) if (result.status === 'rejected') throw result.reason
 }
 
 /** Adds the line numbers and a hint to an error. */

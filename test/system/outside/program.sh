@@ -11,6 +11,7 @@ case $name in
   helm) conda=kubernetes-helm=4.2.0 ;;
   kube-apiserver) conda=kubernetes-server=1.34.3 ;;
   etcd) conda=etcd=3.4.16 ;;
+  minio) conda=minio-server=2025.01.20.14.49.07 ;;
   docker-compose) conda=docker-compose=5.5.1 ;;
   certutil) debian=libnss3-tools ;;
   dpkg-deb) debian=dpkg ;;

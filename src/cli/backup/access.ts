@@ -1,0 +1,66 @@
+// The keys and issuers of a backup.
+import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import { isProblemWith, withHint } from '../client/errors.ts'
+import type { SavedAccess } from './format.ts'
+import type { BackupJob } from './job.ts'
+
+export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
+
+const KEYS_PER_REQUEST = 100
+const TEMPORARY_KEY_MS = 3_600_000
+
+export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
+  const keys: Schemas['KeyCopy'][] = []
+  try {
+    const load = (query: object) => dataOf(api.GET('/v1/copy/keys', { params: { query } }))
+    for await (const { items } of pages(load)) keys.push(...items)
+    const { items } = await dataOf(api.GET('/v1/issuers'))
+    return { keys, issuers: items.map(({ keyStatus: _, ...issuer }) => issuer) }
+  } catch (error) {
+    throw withHint(error, {
+      forbidden: 'A backup of the whole cluster needs the grant admin, or --config. With --topics, it has no keys.',
+    })
+  }
+}
+
+/** Adds the keys and issuers that the cluster lacks, and returns those. The first of them closes an open cluster, so call this last. */
+export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
+  const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
+    const keptIds = new Set<string>()
+    for (let at = 0; at < keys.length; at += KEYS_PER_REQUEST) {
+      const body = { items: keys.slice(at, at + KEYS_PER_REQUEST) }
+      for (const id of (await dataOf(api.POST('/v1/copy/keys', { body }))).existing) keptIds.add(id)
+    }
+    const keptNames = new Set((await dataOf(api.GET('/v1/issuers'))).items.map(({ name }) => name))
+    const missing = issuers.filter(({ name }) => !keptNames.has(name))
+    for (const { name, ...body } of missing)
+      await api.PUT('/v1/issuers/{issuer}', { params: { path: { issuer: name } }, body })
+    return { keys: keys.filter(({ id }) => !keptIds.has(id)), issuers: missing }
+  }
+  if (keys.length + issuers.length === 0) return NO_ACCESS
+  const { isOpen } = await dataOf(job.cluster.api.GET('/v1/whoami'))
+  if (!isOpen) return restore(job.cluster)
+  const restored = await withTemporaryKey(job.cluster, restore)
+  job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
+  return restored
+}
+
+/** Without a key of its own, the restore would lock itself out of an open cluster after its first request. */
+async function withTemporaryKey<Result>(
+  open: ClusterClient,
+  work: (cluster: ClusterClient) => Promise<Result>,
+): Promise<Result> {
+  const expiresAt = new Date(Date.now() + TEMPORARY_KEY_MS).toISOString()
+  const body = { name: 'backup-restore', grants: ['admin'], expiresAt }
+  const { id, key } = await dataOf(open.with({ isRepeatable: false }).api.POST('/v1/keys', { body }))
+  const cluster = open.at(open.urls, { ...open.credentials, key: () => key })
+  try {
+    return await work(cluster)
+  } finally {
+    await cluster.api.DELETE('/v1/keys/{key}', { params: { path: { key: id } } }).catch((error: unknown) => {
+      // An earlier attempt has revoked it.
+      if (!isProblemWith(error, 'unauthenticated')) throw error
+    })
+  }
+}

@@ -1,0 +1,129 @@
+// The backups of a target, and which of them a user means.
+import { shellWord } from '../../base/codec/shell-word.ts'
+import { isMatch } from '../../services/access/rules.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import {
+  backupIds,
+  blocksOf,
+  DamagedBackupError,
+  manifestFile,
+  readManifest,
+  totalOf,
+  type Manifest,
+  type SavedTopic,
+} from './format.ts'
+import type { BackupStore } from './stores/store.ts'
+
+export interface TopicContents {
+  readonly name: string
+  readonly partitionCount: number
+  readonly recordCount: number
+  readonly groupCount: number
+  /** Of its files, including those that other backups share. */
+  readonly bytes: number
+}
+
+/** A manifest without its blocks, so that many fit into memory. */
+export interface BackupSummary extends Pick<Manifest, 'id' | 'createdAt' | 'cluster' | 'selection'> {
+  readonly topics: readonly TopicContents[]
+  readonly keys: readonly { readonly id: string; readonly name: string }[]
+  readonly issuers: readonly string[]
+}
+
+export interface Catalog {
+  /** The oldest first. */
+  readonly backups: readonly BackupSummary[]
+  /** The ids of those whose manifest is damaged. */
+  readonly damaged: readonly string[]
+}
+
+export interface BackupWish {
+  /** An id or its beginning, such as a date; or `yesterday`. */
+  readonly backup?: string | undefined
+  readonly until?: string | undefined
+  readonly topics?: readonly string[] | undefined
+}
+
+const DAY_MS = 86_400_000
+
+export function isSelected(name: string, patterns: readonly string[] | undefined): boolean {
+  return patterns?.some((pattern) => isMatch(pattern, name)) ?? true
+}
+
+export function contentsOf(topic: SavedTopic): TopicContents {
+  const { name, partitions, lists } = topic
+  return {
+    name,
+    partitionCount: partitions.length,
+    recordCount: partitions.reduce((sum, { blocks }) => sum + totalOf(blocks, 'count'), 0),
+    groupCount: totalOf(lists.groups, 'count'),
+    bytes: totalOf(blocksOf(topic), 'bytes'),
+  }
+}
+
+export function backupSummary({ topics, keys, issuers, ...head }: Manifest): BackupSummary {
+  return {
+    ...head,
+    topics: topics.map(contentsOf),
+    keys: keys.map(({ id, name }) => ({ id, name })),
+    issuers: issuers.map(({ name }) => name),
+  }
+}
+
+/** Holds one manifest at a time. */
+export async function readCatalog(store: BackupStore, onEach?: (manifest: Manifest) => void): Promise<Catalog> {
+  const backups: BackupSummary[] = []
+  const damaged: string[] = []
+  for (const id of await backupIds(store)) {
+    const manifest = await readManifest(store, id).catch((error: unknown) => {
+      if (!(error instanceof DamagedBackupError)) throw error
+      damaged.push(id)
+    })
+    if (manifest === undefined) continue
+    onEach?.(manifest)
+    backups.push(backupSummary(manifest))
+  }
+  return { backups: backups.toSorted((a, b) => Date.parse(a.createdAt) - Date.parse(b.createdAt)), damaged }
+}
+
+export function noBackupError({ target }: BackupStore): CommandError {
+  return new CommandError(EXIT.refused, `${target} holds no backup.`, {
+    hint: `To take one, run: synod backup create ${shellWord(target)}`,
+  })
+}
+
+/**
+ * The newest backup that fits the wish. With `until`, it is the first one after that time, because later ones may have lost more to
+ * retention, compaction and deletion. Errors: `refused` if none fits, `usage` if they are of several clusters, DamagedBackupError.
+ */
+export async function chooseBackup(store: BackupStore, catalog: Catalog, wish: BackupWish): Promise<Manifest> {
+  const { backup = '', until, topics: patterns } = wish
+  if (catalog.backups.length + catalog.damaged.length === 0) throw noBackupError(store)
+  const start = backup === 'yesterday' ? new Date(Date.now() - DAY_MS).toISOString().slice(0, 10) : backup
+  const named = catalog.backups.filter(({ id }) => id.startsWith(start))
+  const fitting = named.filter(({ topics, selection }) =>
+    patterns === undefined
+      ? selection === undefined || named.every((each) => each.selection !== undefined)
+      : patterns.every((pattern) => topics.some(({ name }) => isMatch(pattern, name))),
+  )
+  const chosen = fitting.find(({ createdAt }) => until !== undefined && createdAt >= until) ?? fitting.at(-1)
+  const listHint = `See them with: synod backup list ${shellWord(store.target)}`
+  // The damaged one may be the one that the user means.
+  const damaged = catalog.damaged.findLast((id) => id.startsWith(start) && id > (chosen?.id ?? ''))
+  if (damaged !== undefined)
+    throw new CommandError(EXIT.dataFolder, `${manifestFile(damaged)} is damaged.`, {
+      hint: `Choose another backup with --backup ID. ${listHint}`,
+    })
+  if (chosen === undefined) {
+    const which = start === '' ? '' : ` ${/^[\d-]{10}$/.test(start) ? 'of' : 'with the id'} ${start}`
+    const topics = named.length === 0 ? '' : ` that has ${patterns?.join(' and ')}`
+    throw new CommandError(EXIT.refused, `${store.target} holds no backup${which}${topics}.`, { hint: listHint })
+  }
+  if (fitting.some(({ cluster }) => cluster.id !== chosen.cluster.id))
+    throw new CommandError(EXIT.usage, `${store.target} holds backups of several clusters.`, {
+      hint: `Choose one with --backup ID. ${listHint}`,
+    })
+  const manifest = await readManifest(store, chosen.id)
+  if (manifest === undefined) throw new DamagedBackupError(manifestFile(chosen.id), 'was just deleted')
+  return manifest
+}

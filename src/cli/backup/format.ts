@@ -1,0 +1,169 @@
+// The files of a backup. DESIGN.md shows their layout.
+import { createHash, randomBytes } from 'node:crypto'
+import { promisify } from 'node:util'
+import { gunzip, gzip } from 'node:zlib'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { BackupStore } from './stores/store.ts'
+
+/** A compressed file that never changes. Several backups may share it. */
+export interface Block {
+  readonly file: string
+  /** The size and the hash of the file. */
+  readonly bytes: number
+  readonly sha256: string
+  /** The size after decompression. */
+  readonly plainBytes: number
+  /** Of records, or of the items of a list. */
+  readonly count: number
+}
+
+/** The segments for the offsets from `from` up to `next`. */
+export interface RecordBlock extends Block {
+  readonly from: number
+  readonly next: number
+}
+
+export interface SavedPartition {
+  /** The blocks cover exactly the offsets from `start` up to `end`. */
+  readonly start: number
+  readonly end: number
+  readonly blocks: readonly RecordBlock[]
+  /** The next backup reuses the blocks only if the partition still has this rewrite number, and this hash of the offset `end - 1`. */
+  readonly rewrite: number
+  readonly lastSha256: string | undefined
+}
+
+export type ListName = 'groups'
+
+export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'config'> {
+  /** Undefined if the topic had the cluster's default. */
+  readonly replicationFactor: number | undefined
+  readonly partitions: readonly SavedPartition[]
+  /** Each block is one page, as a JSON array. */
+  readonly lists: Readonly<Record<ListName, readonly Block[]>>
+  /** Those of its groups. */
+  readonly deadLetterTopics: readonly string[]
+}
+
+export interface SavedAccess {
+  readonly keys: readonly Schemas['KeyCopy'][]
+  readonly issuers: readonly Omit<Schemas['Issuer'], 'keyStatus'>[]
+}
+
+export interface Manifest extends SavedAccess {
+  readonly id: string
+  /** When the backup began. It has every record that was readable then. */
+  readonly createdAt: string
+  readonly cluster: { readonly id: string; readonly name: string }
+  /** The patterns of `--topics`. Undefined for a backup of the whole cluster. */
+  readonly selection: readonly string[] | undefined
+  readonly topics: readonly SavedTopic[]
+}
+
+const FORMAT = 1
+const ID = String.raw`\d{4}-\d\d-\d\d-\d{6}-[\da-f]{6}`
+const MANIFEST_FILE = new RegExp(String.raw`^backups/(${ID})\.json$`)
+/** Includes the drafts that a crash leaves in a folder. */
+export const BLOCK_FILE = new RegExp(String.raw`^blocks/${ID}/\d+\.gz(?:\.new)?$`)
+export const MARK_FILE = new RegExp(`^running/${ID}$`)
+const PLAIN_BYTES_MAX = 64 * 1024 * 1024
+
+/** A file of a backup is missing, or is not what was written. */
+export class DamagedBackupError extends CommandError {
+  constructor(file: string, what: string) {
+    super(EXIT.dataFolder, `${file} ${what}.`, {
+      hint: 'The backup is damaged. `synod backup verify --all` shows which backups and topics are intact.',
+    })
+  }
+}
+
+/** Such as 2026-01-31-020000-3f9c1a, in UTC. */
+export function newBackupId(createdAt: string): string {
+  return `${createdAt.slice(0, 19).replace('T', '-').replaceAll(':', '')}-${randomBytes(3).toString('hex')}`
+}
+
+export function manifestFile(id: string): string {
+  return `backups/${id}.json`
+}
+
+export async function backupIds(store: BackupStore): Promise<string[]> {
+  return (await store.list('backups')).flatMap(({ name }) => MANIFEST_FILE.exec(name)?.[1] ?? []).toSorted()
+}
+
+export function sha256Of(content: string | Uint8Array): string {
+  return createHash('sha256').update(content).digest('hex')
+}
+
+export function writeManifest(store: BackupStore, backup: Manifest): Promise<void> {
+  const file = { sha256: sha256Of(JSON.stringify([FORMAT, backup])), format: FORMAT, backup }
+  return store.put(manifestFile(backup.id), Buffer.from(`${JSON.stringify(file)}\n`))
+}
+
+/** Undefined if it was deleted. Errors: DamagedBackupError. */
+export async function readManifest(store: BackupStore, id: string): Promise<Manifest | undefined> {
+  const name = manifestFile(id)
+  const bytes = await store.get(name)
+  if (bytes === undefined) return undefined
+  let file: { sha256?: string; format?: number; backup?: Manifest } = {}
+  try {
+    file = { ...(JSON.parse(bytes.toString()) as object) }
+  } catch {
+    // The checksum fails too.
+  }
+  const { sha256, format, backup } = file
+  if (sha256 !== sha256Of(JSON.stringify([format, backup])) || backup?.id !== id)
+    throw new DamagedBackupError(name, 'does not match its checksum')
+  if (format !== FORMAT)
+    throw new CommandError(EXIT.usage, `${name} was written by a newer version of Synod. Use that version.`)
+  // Any writer of the target can compute the checksum, so the names are not trusted.
+  if (!backup.topics.flatMap(blocksOf).every((block) => BLOCK_FILE.test(block.file)))
+    throw new DamagedBackupError(name, 'names a file that is not a block')
+  return backup
+}
+
+export function blocksOf({ partitions, lists }: SavedTopic): Block[] {
+  return [...partitions.flatMap(({ blocks }) => blocks), ...Object.values(lists).flat()]
+}
+
+export function totalOf(blocks: readonly Block[], field: 'bytes' | 'plainBytes' | 'count'): number {
+  return blocks.reduce((sum, block) => sum + block[field], 0)
+}
+
+/** Returns a test of whether a block is in the store now, with the right size. It reads no block. */
+export async function storedBlocks(store: BackupStore): Promise<(block: Block) => boolean> {
+  const sizes = new Map((await store.list('blocks')).map(({ name, bytes }) => [name, bytes]))
+  return ({ file, bytes }) => sizes.get(file) === bytes
+}
+
+/** Writes the new blocks of one backup. */
+export class BlockWriter {
+  writtenBytes = 0
+  readonly #store: BackupStore
+  readonly #id: string
+  #count = 0
+
+  constructor(store: BackupStore, id: string) {
+    this.#store = store
+    this.#id = id
+  }
+
+  async write(plain: Uint8Array, count: number): Promise<Block> {
+    const file = `blocks/${this.#id}/${++this.#count}.gz`
+    // Higher levels are several times slower, for files that are a little smaller.
+    const packed = await promisify(gzip)(plain, { level: 1, chunkSize: 1024 * 1024 })
+    await this.#store.put(file, packed)
+    this.writtenBytes += packed.length
+    return { file, bytes: packed.length, sha256: sha256Of(packed), plainBytes: plain.length, count }
+  }
+}
+
+/** The content of a block. Errors: DamagedBackupError. */
+export async function readBlock(store: BackupStore, { file, sha256 }: Block): Promise<Buffer> {
+  const packed = await store.get(file)
+  if (packed === undefined) throw new DamagedBackupError(file, 'is missing')
+  if (sha256Of(packed) !== sha256) throw new DamagedBackupError(file, 'does not match its checksum')
+  return promisify(gunzip)(packed, { maxOutputLength: PLAIN_BYTES_MAX, chunkSize: 1024 * 1024 }).catch(() => {
+    throw new DamagedBackupError(file, 'cannot be decompressed')
+  })
+}

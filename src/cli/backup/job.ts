@@ -1,0 +1,21 @@
+import type { ClusterClient } from '../client/cluster-client.ts'
+import type { BackupStore } from './stores/store.ts'
+
+/** How many partitions or blocks are in work at once. Each holds about three times the size of a block. */
+export const TRANSFERS_MAX = 4
+
+/** How a run reports to its user. */
+export interface BackupReporter {
+  /** The amount of work is known, in a unit of the run's choice. */
+  begin(total: number): void
+  advance(amount: number, recordCount: number): void
+  /** The result differs from what the user may expect. */
+  warn(sentence: string): void
+}
+
+/** What a run works with. `cluster` repeats requests, because all of them are idempotent. */
+export interface BackupJob {
+  readonly cluster: ClusterClient
+  readonly store: BackupStore
+  readonly reporter: BackupReporter
+}

@@ -1,0 +1,77 @@
+// Deletes old backups and unused blocks, without harming a backup that is running. DESIGN.md gives the argument.
+import { sideBySide } from '../process/side-by-side.ts'
+import { readCatalog, type BackupSummary } from './catalog.ts'
+import { BLOCK_FILE, blocksOf, manifestFile, MARK_FILE } from './format.ts'
+import { TRANSFERS_MAX, type BackupJob } from './job.ts'
+import type { BackupStore } from './stores/store.ts'
+
+export interface Pruned {
+  readonly deletedBackups: readonly string[]
+  readonly freedBytes: number
+}
+
+const MARK_RENEWAL_MS = 5 * 60_000
+/** An older mark is that of a backup that was killed. */
+const MARK_LIFE_MS = 60 * 60_000
+
+const markFile = (id: string): string => `running/${id}`
+const putMark = (store: BackupStore, id: string) => store.put(markFile(id), Buffer.from(id))
+
+/** Marks the target as in use by the backup `id` while `work` runs. */
+export async function whileMarked<Result>(
+  store: BackupStore,
+  id: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  await putMark(store, id)
+  let renewal = Promise.resolve()
+  const timer = setInterval(() => (renewal = putMark(store, id).catch(() => undefined)), MARK_RENEWAL_MS)
+  try {
+    return await work()
+  } finally {
+    clearInterval(timer)
+    // A mark that cannot be removed expires.
+    await renewal.then(() => store.remove(markFile(id))).catch(() => undefined)
+  }
+}
+
+/** Backups of one cluster with the same `--topics` follow each other. */
+export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' | 'selection'>[]): boolean {
+  return a!.cluster.id === b!.cluster.id && String(a!.selection) === String(b!.selection)
+}
+
+/** Keeps `own` and the newest others of its series, `keep` in all. Call it within `whileMarked`. */
+export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: number): Promise<Pruned> {
+  const { backups } = await readCatalog(job.store)
+  const others = backups.filter((each) => isSameSeries(each, own) && each.id !== own.id).toReversed()
+  const deletedBackups = others.slice(keep - 1).map(({ id }) => id)
+  for (const id of deletedBackups) await job.store.remove(manifestFile(id))
+  return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
+}
+
+/** The order of the three listings matters: blocks, marks, manifests. */
+async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string): Promise<number> {
+  const blocks = (await store.list('blocks')).filter(({ name }) => BLOCK_FILE.test(name))
+  // The own mark shows the time by the store's clock.
+  await putMark(store, ownId)
+  const marks = (await store.list('running')).filter(({ name }) => MARK_FILE.test(name))
+  const nowMs = marks.find(({ name }) => name === markFile(ownId))?.modifiedMs ?? 0
+  const foreign = marks.filter(({ name }) => name !== markFile(ownId))
+  const running = foreign.find(({ modifiedMs }) => nowMs - modifiedMs < MARK_LIFE_MS)
+  const used = new Set<string>()
+  const { damaged } = await readCatalog(store, ({ topics }) => {
+    for (const { file } of topics.flatMap(blocksOf)) used.add(file)
+  })
+  const unused = blocks.filter(({ name }) => !used.has(name))
+  if (running === undefined && damaged.length === 0) {
+    await sideBySide([...unused, ...foreign], TRANSFERS_MAX, ({ name }) => store.remove(name))
+    return unused.reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+  if (unused.length > 0)
+    reporter.warn(
+      running === undefined
+        ? `No space was freed, because ${manifestFile(damaged[0]!)} is damaged. Delete that file.`
+        : 'No space was freed, because another backup is running, or was within the last hour. A later run frees it.',
+    )
+  return 0
+}

@@ -1,0 +1,13 @@
+import type { RetryPolicy } from '../../client/patience.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { FolderStore } from './folder-store.ts'
+import { S3Store } from './s3-store.ts'
+import type { BackupStore } from './store.ts'
+
+/** Errors: `usage`. */
+export function storeAt(target: string, retry: RetryPolicy): BackupStore {
+  if (target.startsWith('s3://')) return new S3Store(target, retry)
+  // An unset variable of a script, or another kind of URL, must not become a local folder.
+  if (target !== '' && !/^(\w+:\/|s3:)/i.test(target)) return new FolderStore(target)
+  throw new CommandError(EXIT.usage, `'${target}' is neither a folder nor of the form s3://bucket/prefix.`)
+}

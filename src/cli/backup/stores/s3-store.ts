@@ -1,0 +1,141 @@
+import { createHash } from 'node:crypto'
+import { AwsClient } from 'aws4fetch'
+import { reasonOf } from '../../../../clients/typescript/src/reachability.ts'
+import { variable } from '../../client/credentials.ts'
+import { keepTrying, type RetryPolicy } from '../../client/patience.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { printable } from '../../process/text.ts'
+import type { BackupStore, StoredFile } from './store.ts'
+
+/** Enough for a block over a slow link. */
+const REQUEST_MS = 300_000
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+const REGION_HINT = 'Set AWS_REGION to the region of the bucket.'
+const HINTS: Readonly<Record<string, string>> = {
+  NoSuchBucket: 'Create the bucket first.',
+  AccessDenied: 'The key needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject.',
+  InvalidAccessKeyId: 'Check AWS_ACCESS_KEY_ID, and AWS_ENDPOINT_URL if the bucket is not at Amazon.',
+  SignatureDoesNotMatch: 'Check AWS_SECRET_ACCESS_KEY.',
+  AuthorizationHeaderMalformed: REGION_HINT,
+  PermanentRedirect: REGION_HINT,
+}
+
+/** `s3://bucket/prefix`, with the variables of Amazon's own tools. */
+export class S3Store implements BackupStore {
+  readonly target: string
+  readonly #retry: RetryPolicy
+  readonly #signer: AwsClient
+  readonly #bucketUrl: string
+  /** Empty, or with a slash at the end. */
+  readonly #prefix: string
+
+  /** Errors: `usage`. */
+  constructor(target: string, retry: RetryPolicy) {
+    const [bucket = '', ...folders] = target.slice('s3://'.length).split('/')
+    if (!/^\w[\w.-]+$/.test(bucket) || folders.includes('.') || folders.includes('..'))
+      throw new CommandError(EXIT.usage, `${target} is not of the form s3://bucket/prefix.`)
+    const [accessKeyId, secretAccessKey] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].map(variable)
+    if (accessKeyId === undefined || secretAccessKey === undefined)
+      throw new CommandError(EXIT.usage, `${target} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`, {
+        hint: 'For a profile or a role, run this first: eval "$(aws configure export-credentials --format env)"',
+      })
+    const region = variable('AWS_REGION') ?? variable('AWS_DEFAULT_REGION') ?? 'us-east-1'
+    const sessionToken = variable('AWS_SESSION_TOKEN')
+    const session = sessionToken === undefined ? {} : { sessionToken }
+    this.target = target
+    this.#retry = retry
+    this.#signer = new AwsClient({ accessKeyId, secretAccessKey, ...session, region, service: 's3' })
+    this.#bucketUrl = bucketUrl(bucket, region)
+    this.#prefix = folders.map((folder) => (folder === '' ? '' : `${folder}/`)).join('')
+  }
+
+  async put(name: string, bytes: Uint8Array<ArrayBuffer>): Promise<void> {
+    await this.#send('PUT', this.#pathOf(name), bytes)
+  }
+
+  get(name: string): Promise<Buffer | undefined> {
+    return this.#send('GET', this.#pathOf(name))
+  }
+
+  async list(folder: string): Promise<StoredFile[]> {
+    const files: StoredFile[] = []
+    const query = `?list-type=2&prefix=${encodeURIComponent(`${this.#prefix}${folder}/`)}`
+    for (let more = ''; ;) {
+      const page = String(await this.#send('GET', query + more))
+      if (!page.includes('<ListBucketResult'))
+        throw new CommandError(EXIT.usage, `${this.#bucketUrl} is not a bucket.`, {
+          hint: 'Check AWS_ENDPOINT_URL.',
+        })
+      for (const entry of page.split('<Contents>').slice(1))
+        files.push({
+          name: textOf(entry, 'Key').slice(this.#prefix.length),
+          bytes: Number(textOf(entry, 'Size')),
+          modifiedMs: Date.parse(textOf(entry, 'LastModified')),
+        })
+      if (textOf(page, 'IsTruncated') !== 'true') return files
+      more = `&continuation-token=${encodeURIComponent(textOf(page, 'NextContinuationToken'))}`
+    }
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#send('DELETE', this.#pathOf(name))
+  }
+
+  #pathOf(name: string): string {
+    return (this.#prefix + name).split('/').map(encodeURIComponent).join('/')
+  }
+
+  /** The body of the response, or undefined if there is no such object. */
+  #send(method: string, path: string, body?: Uint8Array<ArrayBuffer>): Promise<Buffer | undefined> {
+    // The server checks the body against this hash.
+    const hash = createHash('sha256').update(body ?? '')
+    const init = { method, body: body ?? null, headers: { 'x-amz-content-sha256': hash.digest('hex') } }
+    // The library's own retries do not cover broken connections.
+    return keepTrying(this.#retry, async () => {
+      const request = await this.#signer.sign(`${this.#bucketUrl}/${path}`, init)
+      const { status, bytes } = await exchange(request)
+      if (status < 300) return bytes
+      const xml = bytes.toString()
+      const code = textOf(xml, 'Code')
+      if (code === 'NoSuchKey' && method !== 'PUT') return undefined
+      const isTemporary = status >= 500 || status === 429 || code === 'RequestTimeout'
+      const reason = printable(`${status} ${code}: ${textOf(xml, 'Message')}`).replace(/[ :.]*$/, '')
+      throw new CommandError(isTemporary ? EXIT.tryAgain : EXIT.dataFolder, `${this.target}: ${reason}.`, {
+        hint: HINTS[code],
+      })
+    })
+  }
+}
+
+async function exchange(request: Request): Promise<{ status: number; bytes: Buffer }> {
+  try {
+    const response = await fetch(request, { redirect: 'manual', signal: AbortSignal.timeout(REQUEST_MS) })
+    return { status: response.status, bytes: Buffer.from(await response.arrayBuffer()) }
+  } catch (cause) {
+    const { origin } = new URL(request.url)
+    throw new CommandError(EXIT.tryAgain, `S3 does not respond at ${origin}: ${reasonOf(cause)}.`, {
+      hint: 'Check AWS_ENDPOINT_URL and AWS_REGION. For a private CA, set NODE_EXTRA_CA_CERTS.',
+      cause,
+    })
+  }
+}
+
+function bucketUrl(bucket: string, region: string): string {
+  const endpoint = variable('AWS_ENDPOINT_URL_S3') ?? variable('AWS_ENDPOINT_URL')
+  // Amazon's certificates do not cover a host name with further dots.
+  if (endpoint === undefined)
+    return bucket.includes('.')
+      ? `https://s3.${region}.amazonaws.com/${bucket}`
+      : `https://${bucket}.s3.${region}.amazonaws.com`
+  if (/^https?:\/\//.test(endpoint) && URL.canParse(endpoint))
+    return `${endpoint.replace(/\/+$/, '')}/${bucket}`
+  throw new CommandError(EXIT.usage, 'AWS_ENDPOINT_URL must be a URL such as https://s3.example.org.')
+}
+
+/** The text of the first element with this name, or ''. */
+function textOf(xml: string, name: string): string {
+  const text = xml.split(`<${name}>`, 2)[1]?.split('<', 1)[0] ?? ''
+  return text.replaceAll(/&(#?)(\w+);/g, (whole, isNumber: string, word: string) =>
+    isNumber === '' ? (ENTITIES[word] ?? whole) : String.fromCodePoint(Number(`0${word}`)),
+  )
+}

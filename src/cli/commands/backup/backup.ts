@@ -1,0 +1,157 @@
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { REPLICATION_FACTOR_MAX } from '../../../base/topic.ts'
+import { chooseBackup, noBackupError, readCatalog } from '../../backup/catalog.ts'
+import { createBackup, type BackupOptions } from '../../backup/create.ts'
+import { backupIds } from '../../backup/format.ts'
+import { verifyBackups } from '../../backup/verify.ts'
+import { parseDuration, parseWhole, retrySecondsOption } from '../../process/arguments.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import type { Output } from '../../process/output.ts'
+import { countText } from '../../process/text.ts'
+import { withAdminOptions } from '../options.ts'
+import { restoreBackup, type RestoreOptions } from './restore.ts'
+import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
+import { backupsText, createdText, detailsText, verdictText } from './text.ts'
+
+const TARGET = ['<target>', 'a folder, or s3://bucket/prefix'] as const
+const WHICH = 'an id, a day such as 2026-01-31 (UTC), or yesterday'
+
+const HELP = `
+Examples:
+  synod backup create ./backups --keep 30
+  synod backup list ./backups
+  synod backup restore ./backups --backup yesterday
+
+Variables for S3:
+  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION
+  AWS_ENDPOINT_URL for another provider than Amazon`
+
+const CREATE_HELP = `
+A backup has the records, the settings of topics, the groups, the schedules,
+the webhooks, and the keys and issuers. It lacks the brokers' settings and
+secrets, the audit log, open transactions, what brokers remember to detect a
+producer's retries, and the secrets and header values of webhooks.`
+
+const RESTORE_HELP = `
+Examples:
+  Yesterday's backup, into a new cluster:
+    synod backup restore ./backups --backup yesterday --keys all
+  One topic as it was two hours ago, next to the present one:
+    synod backup restore ./backups --topics orders --until 2h \\
+      --rename orders=orders-before
+
+A restore never overwrites a topic. If it is interrupted, run it again.`
+
+export function addBackup(program: Command, output: Output): void {
+  const backup = program
+    .command('backup')
+    .description('back up a running cluster to a folder or to S3, and restore it')
+    .addHelpText('after', HELP)
+  const subcommand = (name: string, description: string) =>
+    backup.command(name).description(description).argument(...TARGET)
+
+  withAdminOptions(
+    subcommand('create', 'take a backup; it writes only what the target lacks')
+      .option('--topics <patterns>', "only these topics, such as 'orders*,users', and no keys", commaList)
+      .option('--keep <count>', 'then delete all but this many backups of this cluster', countUpTo(Infinity))
+      .option('--full', 'write all records again, even those that the target has'),
+  )
+    .addOption(retrySecondsOption())
+    .addHelpText('after', CREATE_HELP)
+    .action((target: string, options: BackupOptions & ClusterRunOptions) => takeBackup(target, options, output))
+  subcommand('list', 'list the backups, or the contents of one')
+    .option('--backup <which>', `show this one: ${WHICH}`)
+    .option('--json', 'print JSON')
+    .action((target: string, options: RunOptions & { backup?: string }) => list(target, options, output))
+  subcommand('verify', 'read a backup, and check that it is complete and undamaged')
+    .option('--backup <which>', `${WHICH} (default: the newest)`)
+    .addOption(new Option('--all', 'all backups').conflicts('backup'))
+    .option('--json', 'print JSON')
+    .action((target: string, options: VerifyOptions) => verify(target, options, output))
+  withAdminOptions(
+    subcommand('restore', 'bring back topics with their offsets and groups, and keys')
+      .option('--backup <which>', `${WHICH} (default: the newest)`)
+      .option('--keys <which>', 'all, none, or names and ids of keys and issuers; without it, they are listed', commaList)
+      .option('--topics <patterns>', "only these topics, such as 'orders*,users'", commaList)
+      .addOption(new Option('--only-keys', 'no topics').conflicts(['topics', 'rename', 'until']))
+      .option('--rename <old=new>', 'restore a topic under another name; can be repeated', renaming)
+      .option('--until <time>', 'only records stored before 2026-01-31T12:00:00Z, or 2h ago', pastTime)
+      .option('--replication-factor <count>', 'copies of each partition (default: as many as fit this cluster)', countUpTo(REPLICATION_FACTOR_MAX))
+      .addOption(retentionOption())
+      .option('--dry-run', 'check everything but the contents of blocks, and change nothing'),
+  )
+    .addOption(retrySecondsOption())
+    .addHelpText('after', RESTORE_HELP)
+    .action((target: string, options: RestoreOptions) => restoreBackup(target, options, output))
+}
+
+export function retentionOption(): Option {
+  return new Option('--retention <choice>', 'off removes retentionMs, so that old records stay').choices(['keep', 'off'])
+}
+
+export async function takeBackup(target: string, options: BackupOptions & ClusterRunOptions, output: Output): Promise<void> {
+  const run = new BackupRun(target, options, output)
+  const created = await run.withProgress(createBackup(run.jobAt(options.cluster), options))
+  run.print(created, createdText(created, target, run.elapsedMs))
+}
+
+async function list(target: string, options: RunOptions & { backup?: string }, output: Output): Promise<void> {
+  const run = new BackupRun(target, options, output)
+  const catalog = await readCatalog(run.store)
+  if (options.backup !== undefined) {
+    const { id } = await chooseBackup(run.store, catalog, options)
+    const backup = catalog.backups.find((each) => each.id === id)!
+    return run.print(backup, detailsText(backup))
+  }
+  for (const id of catalog.damaged) run.warn(`The manifest of ${id} is damaged, so that backup cannot be restored.`)
+  const isEmpty = catalog.backups.length === 0
+  run.print(catalog, isEmpty ? noBackupError(run.store).message : backupsText(catalog.backups))
+}
+
+interface VerifyOptions extends RunOptions {
+  readonly backup?: string
+  readonly all?: boolean
+}
+
+async function verify(target: string, options: VerifyOptions, output: Output): Promise<void> {
+  const run = new BackupRun(target, options, output)
+  const { store } = run
+  const ids = options.all === true ? await backupIds(store) : [(await chooseBackup(store, await readCatalog(store), options)).id]
+  if (ids.length === 0) throw noBackupError(store)
+  const backups = await run.withProgress(verifyBackups({ store, reporter: run }, ids))
+  run.print({ backups }, backups.map(verdictText).join('\n'))
+  const damaged = backups.filter(({ damage }) => damage.length > 0)
+  if (damaged.length > 0)
+    throw new CommandError(EXIT.dataFolder, `${countText(damaged.length, 'backup is', 'backups are')} damaged.`, {
+      hint: 'Later backups would share the damaged blocks, so take the next one with --full. Other topics can still be restored with --topics.',
+    })
+}
+
+function commaList(text: string, before: readonly string[] = []): string[] {
+  const words = text.split(',').map((word) => word.trim())
+  if (words.includes('')) throw new InvalidArgumentError('A name is empty.')
+  return [...before, ...words]
+}
+
+function countUpTo(max: number): (text: string) => number {
+  return (text) => {
+    const count = parseWhole(text)
+    if (count >= 1 && count <= max) return count
+    throw new InvalidArgumentError(count < 1 ? 'It must be at least 1.' : `It must be at most ${max}.`)
+  }
+}
+
+function renaming(text: string, before: ReadonlyMap<string, string> = new Map()): Map<string, string> {
+  const [, old, name] = /^([^=]+)=([^=]+)$/.exec(text) ?? []
+  if (old === undefined || name === undefined) throw new InvalidArgumentError('Expected two names, such as orders=orders-before.')
+  return new Map(before).set(old, name)
+}
+
+/** A time without a zone would mean different things on different machines. */
+function pastTime(text: string): string {
+  const agoMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined
+  const isTime = /^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(text)
+  const timeMs = isTime ? Date.parse(text) : Date.now() - (agoMs ?? NaN)
+  if (timeMs >= 0) return new Date(timeMs).toISOString()
+  throw new InvalidArgumentError('Expected a time with its zone, such as 2026-01-31T12:00:00Z, or an age, such as 2h.')
+}

@@ -1,0 +1,127 @@
+import { shellWord } from '../../../base/codec/shell-word.ts'
+import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
+import { chooseBackup, contentsOf, readCatalog, type BackupSummary, type BackupWish, type Catalog } from '../../backup/catalog.ts'
+import { DamagedBackupError, type Manifest, type SavedAccess } from '../../backup/format.ts'
+import { isSameSeries } from '../../backup/prune.ts'
+import { planRestore, type RestorePlan, type RestoreWishes } from '../../backup/restore-plan.ts'
+import { restoreTopics } from '../../backup/restore.ts'
+import { checkedSegment } from '../../client/calls.ts'
+import { dataOf } from '../../client/cluster-client.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import type { Output } from '../../process/output.ts'
+import { namesText } from '../../process/text.ts'
+import { BackupRun, type ClusterRunOptions } from './run.ts'
+import { accessText, backupTitle, restoredText } from './text.ts'
+
+export interface RestoreOptions extends ClusterRunOptions, BackupWish, RestoreWishes {
+  readonly keys?: readonly string[]
+  readonly onlyKeys?: boolean
+  readonly dryRun?: boolean
+}
+
+export async function restoreBackup(target: string, options: RestoreOptions, output: Output): Promise<void> {
+  const run = new BackupRun(target, options, output)
+  const job = run.jobAt(options.cluster)
+  const catalog = await readCatalog(run.store)
+  const backup = await chooseBackup(run.store, catalog, options)
+  run.note(backupTitle(backup))
+  const plan = await planRestore(job, backup, options.onlyKeys === true ? { topics: [] } : options)
+  const series = catalog.backups.filter((each) => isSameSeries(each, backup))
+  const wanted = chosenAccess(run, backup, series.at(-1)!, options)
+  if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(await dataOf(job.cluster.api.GET('/v1/whoami')))
+  warnOfDeletedTopics(run, { ...catalog, backups: series }, backup, options)
+  const isResumed = plan.topics.some(({ state }) => state !== 'missing')
+  const print = (topics: Awaited<ReturnType<typeof restoreTopics>>, access: SavedAccess): void => {
+    const result = {
+      id: backup.id,
+      until: plan.until,
+      isDryRun: options.dryRun === true,
+      isResumed,
+      topics,
+      keys: access.keys.map(({ hash: _, ...key }) => key),
+      issuers: access.issuers.map(({ name }) => name),
+    }
+    run.print(result, restoredText(result, access, run.elapsedMs))
+  }
+  if (options.dryRun === true) return print(plannedTopics(plan), wanted)
+  const pinned = `--backup ${backup.id}${plan.until === undefined ? '' : ` --until ${plan.until}`}`
+  const topics = await run.withProgress(restoreTopics(job, plan)).catch((error: unknown) => {
+    const next = error instanceof DamagedBackupError ? 'Delete them, or repair the file and' : 'To continue,'
+    throw withAdvice(error, `Unfinished topics take no writes. ${next} run the command again with ${pinned}`)
+  })
+  const access = await restoreAccess(job, wanted).catch((error: unknown) => {
+    const again = `synod backup restore ${shellWord(target)} --backup ${backup.id} --only-keys`
+    throw withAdvice(error, `The topics are restored. For the keys, run this with --config if need be: ${again}`)
+  })
+  const kept = accessNames(wanted).filter(([id]) => !accessNames(access).some(([other]) => other === id))
+  if (kept.length > 0) run.warn(`The cluster already has ${namesText(kept.map(([, name]) => name))}, and keeps its own version.`)
+  print(topics, access)
+}
+
+/** `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */
+export async function importBackup(name: string, target: string, options: RestoreOptions, output: Output): Promise<void> {
+  const { backups } = await readCatalog(new BackupRun(target, options, output).store)
+  const names = [...new Set(backups.flatMap(({ topics }) => topics.map((topic) => topic.name)))]
+  const source = names.length === 1 ? names[0]! : checkedSegment(name)
+  await restoreBackup(target, { ...options, topics: [source], rename: new Map([[source, name]]) }, output)
+}
+
+function plannedTopics({ topics }: RestorePlan) {
+  return topics.map(({ saved, name, replicationFactor }) => {
+    const { bytes: _, ...contents } = contentsOf(saved)
+    return { ...contents, name, formerName: saved.name, replicationFactor }
+  })
+}
+
+function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, name: string])[] {
+  return [...keys.map(({ id, name }) => [id, name] as const), ...issuers.map(({ name }) => [name, name] as const)]
+}
+
+/** A key that was revoked after the backup must not return unnoticed, so there is no default. Errors: `usage`. */
+function chosenAccess(run: BackupRun, backup: Manifest, newest: BackupSummary, options: RestoreOptions): SavedAccess {
+  const all = accessNames(backup)
+  const remaining = new Set([...newest.keys.map(({ id }) => id), ...newest.issuers])
+  const words = options.keys ?? (options.topics === undefined && all.length > 0 ? undefined : ['none'])
+  const unknown = words?.find((word) => !all.some((names) => names.includes(word)))
+  if (String(words) === 'none') return NO_ACCESS
+  if (words === undefined || (unknown !== undefined && String(words) !== 'all')) {
+    if (all.length > 0) run.note(`\n${accessText(backup, (id) => !remaining.has(id))}\n`)
+    throw new CommandError(
+      EXIT.usage,
+      unknown === undefined
+        ? 'Choose which of these may work again. Some may have been revoked since the backup.'
+        : `The backup has no key or issuer ${unknown}.`,
+      { hint: 'Nothing was restored. Add --keys all, --keys none, or --keys NAME,NAME.' },
+    )
+  }
+  const isChosen = (...names: string[]) => String(words) === 'all' || names.some((name) => words.includes(name))
+  const chosen = {
+    keys: backup.keys.filter(({ id, name }) => isChosen(id, name)),
+    issuers: backup.issuers.filter(({ name }) => isChosen(name)),
+  }
+  const revoked = accessNames(chosen).flatMap(([id, name]) => (remaining.has(id) ? [] : name))
+  if (revoked.length > 0) run.warn(`This brings back ${revoked.join(', ')}, revoked after this backup.`)
+  return chosen
+}
+
+function checkAdministrator({ grants }: { readonly grants: readonly string[] }): void {
+  if (!grants.includes('admin'))
+    throw new CommandError(EXIT.refused, 'Restoring keys needs the grant admin, so nothing was restored.', {
+      hint: 'Use another key or --config, or add --keys none.',
+    })
+}
+
+/** `--until` chooses a later backup, which lacks a topic that was deleted in between. */
+function warnOfDeletedTopics(run: BackupRun, { backups }: Catalog, backup: Manifest, { until, topics }: RestoreOptions): void {
+  if (until === undefined || topics !== undefined) return
+  const earlier = backups.findLast(({ createdAt }) => createdAt < until)
+  const names = new Set(backup.topics.map(({ name }) => name))
+  const deleted = earlier?.topics.map(({ name }) => name).filter((name) => !names.has(name)) ?? []
+  if (deleted.length > 0) run.warn(`This backup lacks ${namesText(deleted)}, deleted after the backup ${earlier!.id}.`)
+}
+
+function withAdvice(error: unknown, advice: string): unknown {
+  if (!(error instanceof CommandError)) return error
+  const hint = error.hint === undefined ? advice : `${error.hint}\n${advice}`
+  return new CommandError(error.exitCode, error.message, { hint, cause: error })
+}

@@ -1,0 +1,84 @@
+import type { SingleBar } from 'cli-progress'
+import type { BackupJob, BackupReporter } from '../../backup/job.ts'
+import { storeAt } from '../../backup/stores/open-store.ts'
+import type { BackupStore } from '../../backup/stores/store.ts'
+import type { ClusterClient } from '../../client/cluster-client.ts'
+import type { RetryPolicy } from '../../client/patience.ts'
+import { RETRY_SECONDS } from '../../process/arguments.ts'
+import type { Output } from '../../process/output.ts'
+import { recordProgressBar } from '../../process/progress-bar.ts'
+import { printable } from '../../process/text.ts'
+import { warningText } from '../access/shared.ts'
+
+export interface RunOptions {
+  readonly json?: boolean
+  readonly retrySeconds?: number
+}
+
+export interface ClusterRunOptions extends RunOptions {
+  readonly cluster: ClusterClient
+}
+
+/** One backup command: its target, its progress bar, its warnings and its result. */
+export class BackupRun implements BackupReporter {
+  readonly store: BackupStore
+  readonly #output: Output
+  readonly #isJson: boolean
+  readonly #retry: RetryPolicy
+  readonly #startMs = performance.now()
+  readonly #warnings: string[] = []
+  #lastNote = ''
+  #bar: SingleBar | undefined
+  #recordCount = 0
+
+  constructor(target: string, { json, retrySeconds = RETRY_SECONDS }: RunOptions, output: Output) {
+    this.#output = output
+    this.#isJson = json === true
+    this.#retry = { seconds: retrySeconds, note: (text) => this.note(text) }
+    this.store = storeAt(target, this.#retry)
+  }
+
+  get elapsedMs(): number {
+    return performance.now() - this.#startMs
+  }
+
+  jobAt(cluster: ClusterClient): BackupJob {
+    return { cluster: cluster.with({ retry: this.#retry, isRepeatable: true }), store: this.store, reporter: this }
+  }
+
+  withProgress<Result>(work: Promise<Result>): Promise<Result> {
+    return work.finally(() => this.#endBar())
+  }
+
+  begin(total: number): void {
+    this.#endBar()
+    if (total > 0) this.#bar = recordProgressBar(total)
+  }
+
+  advance(amount: number, recordCount: number): void {
+    this.#recordCount += recordCount
+    this.#bar?.increment(amount, { recordCount: this.#recordCount })
+  }
+
+  warn(sentence: string): void {
+    this.#warnings.push(sentence)
+    this.note(warningText(printable(sentence)))
+  }
+
+  /** Concurrent requests report the same outage, which is printed once. */
+  note(text: string): void {
+    if (text === this.#lastNote) return
+    this.#lastNote = text
+    // The message replaces the bar, which then appears below it.
+    this.#output.note(this.#bar === undefined ? text : `\r\u001b[K${text}`)
+  }
+
+  print(result: object, text: string): void {
+    this.#output.line(this.#isJson ? JSON.stringify({ ...result, warnings: this.#warnings }) : text)
+  }
+
+  #endBar(): void {
+    this.#bar?.stop()
+    this.#bar = undefined
+  }
+}

@@ -1,0 +1,147 @@
+// Backups as people read them.
+import type { BackupSummary, TopicContents } from '../../backup/catalog.ts'
+import type { CreatedBackup } from '../../backup/create.ts'
+import type { SavedAccess } from '../../backup/format.ts'
+import type { RestoredTopic } from '../../backup/restore.ts'
+import type { BackupVerdict } from '../../backup/verify.ts'
+import { outColors } from '../../process/output.ts'
+import { bytesText, countText, durationText, namesText, printable, table } from '../../process/text.ts'
+import { fieldsText, momentText, relativeText } from '../access/shared.ts'
+
+type Counts = Omit<TopicContents, 'bytes'>
+
+const PROBLEMS_SHOWN = 10
+/** The lists of a topic, by the singular of their name. */
+const LISTS = { group: 'groupCount' } as const
+
+const numberText = (count: number): string => count.toLocaleString('en')
+
+function sumOf<Field extends string>(rows: readonly Record<Field, number>[], field: Field): number {
+  return rows.reduce((sum, row) => sum + row[field], 0)
+}
+
+/** '2 topics, 1,200 records, 1 group'. */
+function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: number): string {
+  const others = [
+    ...Object.entries(LISTS).map(([word, field]) => [sumOf(topics, field), word] as const),
+    [keyCount, 'key'] as const,
+    [issuerCount, 'issuer'] as const,
+  ]
+  return [
+    countText(topics.length, 'topic'),
+    countText(sumOf(topics, 'recordCount'), 'record'),
+    ...others.filter(([count]) => count > 0).map(([count, word]) => countText(count, word)),
+  ].join(', ')
+}
+
+/** Leaves out the columns of lists that no topic has. */
+function topicsTable<Topic extends Counts>(topics: readonly Topic[], title: string, cellOf: (topic: Topic) => string): string {
+  const lists = Object.entries(LISTS).filter(([, field]) => sumOf(topics, field) > 0)
+  return table(
+    ['topic', 'partitions', title, 'records', ...lists.map(([word]) => `${word}s`)],
+    topics.map((topic) => [
+      printable(topic.name),
+      numberText(topic.partitionCount),
+      cellOf(topic),
+      numberText(topic.recordCount),
+      ...lists.map(([, field]) => numberText(topic[field])),
+    ]),
+  )
+}
+
+export function backupTitle({ id, cluster, createdAt }: Pick<BackupSummary, 'id' | 'cluster' | 'createdAt'>): string {
+  return printable(`Backup ${id} of ${cluster.name}, taken ${momentText(createdAt)}`)
+}
+
+export function createdText(created: CreatedBackup, target: string, elapsedMs: number): string {
+  const { id, topics, keys, issuers, writtenBytes, deletedBackups, freedBytes } = created
+  const bytes = sumOf(topics, 'bytes')
+  const isShared = writtenBytes < bytes
+  const pruned = `${countText(deletedBackups.length, 'older backup')}, which freed ${bytesText(freedBytes)}`
+  return `Created the backup ${outColors.bold(id)} in ${durationText(elapsedMs)}.\n${fieldsText([
+    ['target', target],
+    ['contents', contentsText(topics, keys.length, issuers.length)],
+    ['size', bytesText(bytes) + (isShared ? `, of which ${bytesText(writtenBytes)} is new` : '')],
+    ['deleted', deletedBackups.length === 0 ? undefined : pruned],
+  ])}`
+}
+
+export function backupsText(backups: readonly BackupSummary[]): string {
+  // Clusters can have the same name.
+  const areSeveral = backups.some(({ cluster }) => cluster.id !== backups[0]!.cluster.id)
+  return table(
+    ['backup', 'taken', 'cluster', 'topics', 'records', 'keys', 'size'],
+    backups.map(({ id, createdAt, cluster, selection, topics, keys }) => [
+      id,
+      relativeText(createdAt),
+      printable(cluster.name + (areSeveral ? ` (${cluster.id.slice(0, 8)})` : '')),
+      numberText(topics.length) + (selection === undefined ? '' : printable(` (${selection.join()})`)),
+      numberText(sumOf(topics, 'recordCount')),
+      selection === undefined ? numberText(keys.length) : '-',
+      bytesText(sumOf(topics, 'bytes')),
+    ]),
+  )
+}
+
+export function detailsText(backup: BackupSummary): string {
+  const { topics, keys, issuers } = backup
+  const listed = (names: readonly string[]) => (names.length === 0 ? undefined : printable(names.join(', ')))
+  const fields = fieldsText([
+    ['contents', contentsText(topics, keys.length, issuers.length)],
+    ['keys', listed(keys.map(({ name }) => name))],
+    ['issuers', listed(issuers)],
+  ])
+  return `${backupTitle(backup)}\n${fields}\n\n${topicsTable(topics, 'size', ({ bytes }) => bytesText(bytes))}`
+}
+
+export function verdictText({ id, blockCount, bytes, damage }: BackupVerdict): string {
+  if (damage.length === 0)
+    return `${id} is ${outColors.green('intact')}: ${countText(blockCount, 'block')}, ${bytesText(bytes)}.`
+  const topics = [...new Set(damage.flatMap(({ topic }) => topic ?? []))]
+  const more = damage.length - PROBLEMS_SHOWN
+  return [
+    `${id} is ${outColors.red('damaged')}${topics.length === 0 ? '' : printable(` in ${namesText(topics)}`)}:`,
+    ...damage.slice(0, PROBLEMS_SHOWN).map(({ problem }) => `  ${problem}`),
+    ...(more > 0 ? [`  … and ${countText(more, 'more block')}, which --json lists.`] : []),
+  ].join('\n')
+}
+
+/** `isRevoked` takes the id of a key, or the name of an issuer. */
+export function accessText({ keys, issuers }: SavedAccess, isRevoked: (id: string) => boolean = () => false): string {
+  const expiry = (time?: string) =>
+    time === undefined ? '' : `${Date.parse(time) < Date.now() ? 'expired' : 'expires'} ${relativeText(time)}`
+  const note = (id: string, otherwise: string) => (isRevoked(id) ? 'REVOKED LATER' : otherwise)
+  const keyRows = keys.map(({ id, name, grants, expiresAt }) => [name, id, grants.join(' ') || 'none', note(id, expiry(expiresAt))])
+  const issuerRows = issuers.map(({ name, kind, issuer = '' }) => [name, kind, issuer, note(name, '')])
+  const tableOf = (header: string[], rows: string[][]) =>
+    rows.length === 0 ? [] : [table(header, rows.map((row) => row.map(printable)))]
+  return [...tableOf(['key', 'id', 'grants', ''], keyRows), ...tableOf(['issuer', 'kind', 'of', ''], issuerRows)].join('\n\n')
+}
+
+interface RestoreResult {
+  readonly topics: readonly RestoredTopic[]
+  readonly until: string | undefined
+  readonly isDryRun: boolean
+  readonly isResumed: boolean
+}
+
+export function restoredText({ topics, until, isDryRun, isResumed }: RestoreResult, access: SavedAccess, elapsedMs: number): string {
+  const { keys, issuers } = access
+  const contents = contentsText(topics, keys.length, issuers.length)
+  const named = topics.map((each) => (each.name === each.formerName ? each : { ...each, name: `${each.name} (was ${each.formerName})` }))
+  const sentences = [
+    isDryRun
+      ? `Would restore ${until === undefined ? '' : 'up to '}${contents}. Nothing was changed.`
+      : `Restored ${contents} in ${durationText(elapsedMs)}.`,
+    until !== undefined && `The records end before ${until}.`,
+    isResumed && !isDryRun && 'An earlier run had stored the other records.',
+    !isDryRun && keys.length + issuers.length === 0 && 'No key was restored.',
+  ]
+  return [
+    topics.length > 0 && `\n${topicsTable(named, 'replicas', ({ replicationFactor }) => String(replicationFactor))}`,
+    accessText(access),
+    sentences.filter(Boolean).join(' '),
+  ]
+    .filter(Boolean)
+    .join('\n\n')
+}
