@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { VERSION } from '../src/base/version.ts'
 import { fetchNode, NODE_VERSION, type Architecture } from './node-runtime.ts'
+import { SYSTEMD_UNITS } from './npm-package.ts'
 import { runProgram } from './programs.ts'
 
 export interface DebianOptions {
@@ -18,7 +19,7 @@ const FILES: readonly (readonly [source: string, target: string])[] = [
   ['deb/broker.yaml', 'etc/synod/broker.yaml'],
   ['deb/synod', 'usr/bin/synod'],
   ['deb/copyright', 'usr/share/doc/synod/copyright'],
-  ['synod.service', 'usr/lib/systemd/system/synod.service'],
+  ...SYSTEMD_UNITS.map((unit) => [unit, `usr/lib/systemd/system/${unit}`] as const),
 ]
 
 /** Builds a .deb in `out` from the npm tarball and a Node binary, and returns its path. */
@@ -31,7 +32,7 @@ export function buildDebianPackage(tarball: string, out: string, options: Debian
     'darwin-*',
     architecture === 'amd64' ? 'linux-arm64' : 'linux-x64',
     '*.musl.node',
-    'synod.service',
+    ...SYSTEMD_UNITS,
   ]
   const excludes = unneeded.map((pattern) => `--exclude=${pattern}`)
   runProgram('tar', ['-xzf', tarball, '-C', home, '--strip-components=1', ...excludes])

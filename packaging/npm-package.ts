@@ -7,13 +7,15 @@ import { runProgram } from './programs.ts'
 /** The fields of the repository's package.json that the package keeps. */
 const FIELDS = ['name', 'version', 'description', 'keywords', 'license', 'type', 'engines', 'bin']
 
+export const SYSTEMD_UNITS = ['synod.service', 'synod-backup.service', 'synod-backup.timer']
+
 /** Packs the bundle into a tarball in `out`, and returns its path. The other packages are made from this one. */
 export function buildNpmPackage(out: string): string {
   const folder = join(out, 'npm')
   const manifest = Object.entries(JSON.parse(readFileSync('package.json', 'utf8')) as object)
   cpSync('dist/synod', join(folder, 'dist/synod'), { recursive: true, filter: isShipped })
   for (const name of ['README.md', 'LICENSE']) cpSync(name, join(folder, name))
-  cpSync('packaging/synod.service', join(folder, 'synod.service'))
+  for (const unit of SYSTEMD_UNITS) cpSync(join('packaging', unit), join(folder, unit))
   cpSync('packaging/monitoring', join(folder, 'monitoring'), { recursive: true })
   writeFileSync(join(folder, 'LICENSES.txt'), licensesText(bundledLibraries()))
   writeFileSync(

@@ -43,6 +43,7 @@ const PROGRAMS = {
       'bench/access',
       'what a key adds to a produce, and whether the time of a rejection reveals anything',
     ],
+    backup: ['bench/backup', 'MB/s of a backup and of its restore, and the time of an incremental backup'],
     baseline: ['bench/baseline', 'throughput and latency of three brokers on this machine'],
     'catch-up': ['bench/catch-up', 'reading from the beginning, and its effect on readers at the end'],
     chart: ['bench/chart', 'draws the latest comparisons with NATS for the README'],

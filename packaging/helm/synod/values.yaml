@@ -35,6 +35,23 @@ rollout:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 256Mi }
 
+# A CronJob that runs 'synod backup create' (docs/backup.md).
+backup:
+  # s3://bucket/prefix, or a folder such as /backup. Without a target, there is no CronJob.
+  target: ''
+  # In UTC.
+  schedule: 0 2 * * *
+  keep: 30
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_REGION and AWS_ENDPOINT_URL.
+  existingSecret: ''
+  # For a folder: a PersistentVolumeClaim, which is mounted at the target.
+  existingClaim: ''
+  podAnnotations: {}
+  podLabels: {}
+  resources:
+    requests: { cpu: 250m, memory: 256Mi }
+    limits: { memory: 768Mi }
+
 clusterSecret:
   # A Secret with the entry 'secret'. Default: the chart generates one, and keeps it.
   existingSecret: ''

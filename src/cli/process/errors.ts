@@ -19,7 +19,7 @@ export const EXIT_CODES_TEXT = `Exit codes:
   64   invalid usage or configuration
   69   no broker responds, or a port is taken
   70   internal error
-  73   the data folder is locked, damaged or cannot be written
+  73   the data folder or a backup is locked, damaged or cannot be written
   75   temporary failure; a retry may succeed
   130  interrupted`
 

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Reader } from '../../docs/reader.ts'
 import { followExamples, followKeyExamples, TESTED_LANGUAGES } from './examples.ts'
@@ -8,5 +9,9 @@ test('the programs of examples/', async (t) => {
   await reader.follow({ language: 'sh', code: 'npm start', line: 1, shown: undefined })
   for (const language of TESTED_LANGUAGES) await t.test(language, () => followExamples(reader, language))
   if (TESTED_LANGUAGES.includes('typescript')) await t.test('record keys', () => followKeyExamples(reader))
+  await t.test('undoing a deletion', () => {
+    const code = readFileSync('examples/backup/undo-deletion.sh', 'utf8')
+    return reader.follow({ language: 'sh', code, line: 1, shown: '…sent first\n…Restored 1 topic, 3 records, 1 group…sent second' })
+  })
   await reader.stop()
 })

@@ -13,13 +13,14 @@ import { tempDir } from '../../support/temp-dir.ts'
 import { assertCleanStop, assertClosedAndWorking, fetchCommand } from './closed-cluster.ts'
 import { Containers, standInImage } from './containers.ts'
 import { variablesOf, volumeFolder, type Data, type PodSpec } from './pod.ts'
-import { PATIENCE_MS } from './processes.ts'
+import { outputOf, PATIENCE_MS } from './processes.ts'
 import { check, pythonTool } from './tools.ts'
 
 /** The parts of the rendered objects that the checks need. */
 interface Resource extends Data {
   readonly spec: {
     readonly serviceName: string
+    readonly jobTemplate: Pick<Resource, 'spec'>
     readonly selector: { readonly matchLabels: object }
     readonly template: { readonly metadata: { readonly labels: object }; readonly spec: PodSpec }
   }
@@ -46,6 +47,7 @@ const OTHER_VALUES = [
   ...[
     `replicas=5,oneBrokerPerNode=false,storage.className=fast,podAnnotations.team=a,podLabels.team=b,image.digest=${DIGEST}`,
     'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
+    'backup.target=s3://bucket/log,backup.existingSecret=aws,backup.keep=7',
     'kafka.enabled=true,kafka.advertised=log.example.org:9092',
     'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
     'extraVolumes[0].name=more,extraVolumes[0].secret.secretName=more,extraVolumeMounts[0].name=more,extraVolumeMounts[0].mountPath=/more',
@@ -53,11 +55,24 @@ const OTHER_VALUES = [
   ].flatMap((values) => ['--set', values]),
 ]
 
+const BACKUP_TO_FOLDER = ['--set', 'backup.target=/backup,backup.existingClaim=backups']
+
 const helm = (...args: string[]): string => runProgram(installedProgram('helm'), args)
 const render = (t: TestContext, ...values: string[]): string =>
   helm('template', 'log', buildHelmChart(tempDir(t)), '--namespace', 'shop', ...values)
 const resourcesOf = (t: TestContext, ...values: string[]): Resource[] =>
   parseAllDocuments(render(t, ...IMAGE, ...values)).map((document) => document.toJS() as Resource)
+
+/** Runs the pod of a Job in the network of the first broker. */
+function startJob(t: TestContext, containers: Containers, pod: PodSpec, resources: readonly Resource[]) {
+  const container = pod.containers[0]!
+  const mounts = container.volumeMounts.map(({ name, mountPath, readOnly }) => {
+    const volume = pod.volumes.find((each) => each.name === name)!
+    return { source: volumeFolder(t, volume, resources), target: mountPath, isReadOnly: readOnly === true }
+  })
+  const env = variablesOf(container, { labels: {} }, resources)
+  return containers.start({ host: '1', command: ['synod', ...container.args], env, mounts })
+}
 
 check('Helm accepts the packaged chart, and rejects a missing image and misspelled values', (t) => {
   helm('lint', '--strict', buildHelmChart(tempDir(t)), ...IMAGE)
@@ -86,6 +101,15 @@ check('the usual values reach the pods, and the PodMonitor selects them', (t) =>
   assert.notDeepEqual({ ...jobLabels, ...selector.matchLabels }, jobLabels, 'The Job is no broker.')
 })
 
+check('the CronJob for backups exists only with a target, and needs its credentials or its volume', (t) => {
+  assert.doesNotMatch(render(t, ...IMAGE), /CronJob/)
+  assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=s3://bucket'), /backup\.existingSecret/)
+  assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=/backup'), /backup\.existingClaim/)
+  const { template } = resourcesOf(t, ...OTHER_VALUES).find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec
+  for (const text of ['"s3://bucket/log","--keep=7"', '"secretRef":{"name":"aws"}', 'name":"synod-backup"', '"/more"'])
+    assert.ok(JSON.stringify(template).includes(text), text)
+})
+
 check("the setting memory follows the pod's limit, and may not exceed it", (t) => {
   const memoryWith = (values: string) => /memory: (\w+B)$/m.exec(render(t, ...IMAGE, '--set', values))?.[1]
   assert.equal(memoryWith('resources.limits.memory=2.5Gi'), `${budgetWithin(2.5 * 2 ** 30) / 2 ** 20}MiB`)
@@ -104,15 +128,15 @@ check('the rendered objects match the schemas of Kubernetes', (t) => {
     const { status, stdout } = spawnSync(pythonTool('kubernetes-validate'), args, { encoding: 'utf8' })
     return { status, stdout }
   }
-  const objects = `${render(t, ...IMAGE)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
+  const objects = `${render(t, ...IMAGE, ...BACKUP_TO_FOLDER)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
   assert.deepEqual(validate(objects), { status: 0, stdout: '' })
   assert.notEqual(validate(objects.replace('podManagementPolicy', 'podPolicy')).status, 0)
 })
 
 check(
-  "the chart's pods form a closed cluster, and the command in its notes prints the first key",
+  "the chart's pods form a closed cluster, the command in its notes prints the first key, and its CronJob takes a backup",
   async (t) => {
-    const resources = resourcesOf(t)
+    const resources = resourcesOf(t, ...BACKUP_TO_FOLDER)
     const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet')!
     const container = spec.template.spec.containers[0]!
     const { args, ports, readinessProbe, volumeMounts } = container
@@ -158,6 +182,8 @@ check(
     await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
       run('1', firstKey),
     )
+    const job = resources.find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec.template.spec
+    assert.match(await outputOf(startJob(t, containers, job, resources)), /1 topic, 1 record, 1 key/)
     await assertCleanStop(pods)
   },
 )

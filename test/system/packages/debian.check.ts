@@ -4,6 +4,7 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildDebianPackage } from '../../../packaging/debian-package.ts'
 import { THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
+import { SYSTEMD_UNITS } from '../../../packaging/npm-package.ts'
 import { runProgram } from '../../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -13,7 +14,7 @@ import { check, npmTarball } from './tools.ts'
 /** On systemd's scale, 100 is a service without any protection. */
 const EXPOSURE_MAX = 15
 
-check('the unpacked .deb runs a broker on its own Node, with its own settings', async (t) => {
+check('the unpacked .deb runs a broker on its own Node, with its own settings, and the command of its backup timer', async (t) => {
   const dpkgDeb = installedProgram('dpkg-deb')
   const out = tempDir(t)
   const deb = buildDebianPackage(npmTarball(), out, {
@@ -43,6 +44,9 @@ check('the unpacked .deb runs a broker on its own Node, with its own settings', 
     201,
   )
 
+  const backup = start(t, [join(root, 'usr/bin/synod'), ...backupArguments(root), '--url', url])
+  assert.match(await outputOf(backup), /1 topic, 1 record/)
+
   // The process that systemd starts is the broker itself.
   assert.equal(realpathSync(`/proc/${broker.pid}/exe`), join(root, 'usr/lib/synod/node/bin/node'))
   assertMemoryOptions(broker.pid)
@@ -57,17 +61,28 @@ check('the unpacked .deb runs a broker on its own Node, with its own settings', 
   assert.match(synod('config', 'print', '--config', file), /public\.tls\.keyFile +\S+10\.0\.0\.1\.key/)
 })
 
-check('systemd accepts the unit and rates it as well protected', (t) => {
+check('systemd accepts the units and rates the services as well protected', (t) => {
   const analyze = installedProgram('systemd-analyze')
-  const unit = join(tempDir(t), 'synod.service')
-  // systemd also checks that the command exists.
-  writeFileSync(
-    unit,
-    readFileSync('packaging/synod.service', 'utf8').replace('ExecStart=synod ', 'ExecStart=true '),
-  )
+  const folder = tempDir(t)
+  const units = SYSTEMD_UNITS.map((name) => {
+    // systemd also checks that the command exists.
+    const text = readFileSync(join('packaging', name), 'utf8').replace('ExecStart=synod ', 'ExecStart=true ')
+    writeFileSync(join(folder, name), text)
+    return join(folder, name)
+  })
   // A misspelled setting is only a warning.
-  const { status, stdout, stderr } = spawnSync(analyze, ['verify', unit], { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync(analyze, ['verify', ...units], { encoding: 'utf8' })
   assert.deepEqual({ status, warnings: (stdout + stderr).match(/.*synod.*/g) }, { status: 0, warnings: null })
-  const rating = runProgram(analyze, ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit])
-  t.diagnostic(rating.split('\n').at(-1)!)
+  for (const unit of units.filter((name) => name.endsWith('.service'))) {
+    const rating = runProgram(analyze, ['security', '--offline=true', `--threshold=${EXPOSURE_MAX}`, unit])
+    t.diagnostic(rating.split('\n').at(-1)!)
+  }
 })
+
+/** The arguments of the unit's command with its default variables, and with its paths below `root`. */
+function backupArguments(root: string): string[] {
+  const unit = readFileSync(join(root, 'usr/lib/systemd/system/synod-backup.service'), 'utf8')
+  const defaults = new URLSearchParams(/^Environment=(.*)/m.exec(unit)![1]!.replaceAll(' ', '&'))
+  const line = /^ExecStart=synod (.*)/m.exec(unit)![1]!.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => defaults.get(name)!)
+  return line.split(' ').map((word) => (word.startsWith('/') ? root + word : word))
+}

@@ -55,6 +55,10 @@ check(
       await shell('systemctl start synod')
       assert.match(await soon(`${curl}/partitions/0/records/0`), /hello/)
 
+      await shell('echo BACKUP_KEEP=1 > /etc/synod/backup.env && systemctl enable --now synod-backup.timer')
+      await shell('systemctl start synod-backup && systemctl start synod-backup')
+      assert.match(await shell('synod backup verify /var/lib/synod-backup --all'), /^\S+ is intact.*\n$/)
+
       await shell('apt-get purge --yes synod')
       assert.equal(await property('ActiveState'), 'inactive')
       await shell(

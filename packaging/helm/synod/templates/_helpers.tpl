@@ -13,7 +13,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ .Values.serviceAccountName | default $account.name | default (ternary .Release.Name "default" $account.create) }}
 {{- end }}
 
-{{/* What the brokers' pods and the Job's pod have in common. */}}
+{{/* What the brokers' pods and those of the Jobs have in common. */}}
 {{- define "synod.pod" -}}
 enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
