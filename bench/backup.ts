@@ -25,7 +25,10 @@ async function fill(url: string, wantedBytes: number): Promise<number> {
   const batchCount = Math.ceil(wantedBytes / value / PER_BATCH)
   const cluster = clusterAt(url)
   await sideBySide(upTo(batchCount), 4, (batch) => {
-    const text = (): string => randomBytes(Math.ceil(value / 4)).toString('hex').padEnd(value, ' order')
+    const text = (): string =>
+      randomBytes(Math.ceil(value / 4))
+        .toString('hex')
+        .padEnd(value, ' order')
     const records = upTo(PER_BATCH).map(() => JSON.stringify({ text: text(), partition: batch % partitions }))
     return postBatch(cluster, 'orders', records, {})
   })
@@ -42,7 +45,9 @@ async function measure(title: string, movedBytes: number, args: readonly string[
   const { most } = watch.stop()
   if (code !== 0) throw new Error(`The command exited with ${code}.`)
   const rate = movedBytes === 0 ? '' : `${(movedBytes / 1e6 / seconds).toFixed(1)} MB/s`
-  console.log(`${title.padEnd(24)}${seconds.toFixed(2).padStart(7)} s${rate.padStart(13)}   memory ${mib(most)}`)
+  console.log(
+    `${title.padEnd(24)}${seconds.toFixed(2).padStart(7)} s${rate.padStart(13)}   memory ${mib(most)}`,
+  )
 }
 
 await withCluster(async (source, folder) => {
@@ -57,5 +62,7 @@ await withCluster(async (source, folder) => {
   await measure('again, with 1 % more', 0, create)
   await source.stop()
   await measure('verify', allBytes, ['verify', target])
-  await withCluster((fresh) => measure('restore', allBytes, ['restore', target, '--url', fresh.brokers()[0]!.url]))
+  await withCluster((fresh) =>
+    measure('restore', allBytes, ['restore', target, '--url', fresh.brokers()[0]!.url]),
+  )
 })

@@ -1,8 +1,14 @@
 #!/bin/sh
 set -e
-backups=$(mktemp -d)
-trap 'rm -r "$backups"' EXIT
-send_one() { npx synod work letters --group mailer --count 1 -- sh -c 'echo "sent $(cat)"'; }
+folder=$(mktemp -d)
+backups=$folder/backups
+trap 'rm -r "$folder"' EXIT
+send_one() {
+  group=http://localhost:8080/v1/topics/letters/groups/mailer
+  delivery=$(curl -sS --fail -X POST -o "$folder/letter" -w '%header{delivery}' "$group/next?from=earliest&wait=20s")
+  echo "sent $(cat "$folder/letter")"
+  curl -sS --fail -o /dev/null -d "{\"delivery\":\"$delivery\",\"rest\":\"done\"}" "$group/settle"
+}
 
 printf 'first\nsecond\nthird\n' | npx synod produce letters
 send_one

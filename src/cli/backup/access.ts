@@ -7,7 +7,8 @@ import type { BackupJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
-const KEYS_PER_REQUEST = 100
+/** A broker takes 64 KiB of JSON. */
+const REQUEST_BYTES = 48 * 1024
 const TEMPORARY_KEY_MS = 3_600_000
 
 export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
@@ -19,7 +20,8 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
     return { keys, issuers: items.map(({ keyStatus: _, ...issuer }) => issuer) }
   } catch (error) {
     throw withHint(error, {
-      forbidden: 'A backup of the whole cluster needs the grant admin, or --config. With --topics, it has no keys.',
+      forbidden:
+        'A backup of the whole cluster needs the grant admin, or --config. With --topics, it has no keys.',
     })
   }
 }
@@ -28,10 +30,9 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
 export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAccess): Promise<SavedAccess> {
   const restore = async ({ api }: ClusterClient): Promise<SavedAccess> => {
     const keptIds = new Set<string>()
-    for (let at = 0; at < keys.length; at += KEYS_PER_REQUEST) {
-      const body = { items: keys.slice(at, at + KEYS_PER_REQUEST) }
-      for (const id of (await dataOf(api.POST('/v1/copy/keys', { body }))).existing) keptIds.add(id)
-    }
+    for (const items of inRequests(keys))
+      for (const id of (await dataOf(api.POST('/v1/copy/keys', { body: { items } }))).existing)
+        keptIds.add(id)
     const keptNames = new Set((await dataOf(api.GET('/v1/issuers'))).items.map(({ name }) => name))
     const missing = issuers.filter(({ name }) => !keptNames.has(name))
     for (const { name, ...body } of missing)
@@ -42,8 +43,24 @@ export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAcce
   const { isOpen } = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (!isOpen) return restore(job.cluster)
   const restored = await withTemporaryKey(job.cluster, restore)
-  job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
+  if (issuers.length > 0 || keys.some(({ hash }) => hash !== undefined))
+    job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
   return restored
+}
+
+function inRequests(keys: SavedAccess['keys']): Schemas['KeyCopy'][][] {
+  const requests: Schemas['KeyCopy'][][] = []
+  let bytes = Infinity
+  for (const key of keys) {
+    const size = Buffer.byteLength(JSON.stringify(key))
+    if (bytes + size > REQUEST_BYTES) {
+      requests.push([])
+      bytes = 0
+    }
+    requests.at(-1)!.push(key)
+    bytes += size
+  }
+  return requests
 }
 
 /** Without a key of its own, the restore would lock itself out of an open cluster after its first request. */

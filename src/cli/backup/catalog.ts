@@ -71,7 +71,10 @@ export function backupSummary({ topics, keys, issuers, ...head }: Manifest): Bac
 }
 
 /** Holds one manifest at a time. */
-export async function readCatalog(store: BackupStore, onEach?: (manifest: Manifest) => void): Promise<Catalog> {
+export async function readCatalog(
+  store: BackupStore,
+  onEach?: (manifest: Manifest) => void,
+): Promise<Catalog> {
   const backups: BackupSummary[] = []
   const damaged: string[] = []
   for (const id of await backupIds(store)) {
@@ -96,7 +99,11 @@ export function noBackupError({ target }: BackupStore): CommandError {
  * The newest backup that fits the wish. With `until`, it is the first one after that time, because later ones may have lost more to
  * retention, compaction and deletion. Errors: `refused` if none fits, `usage` if they are of several clusters, DamagedBackupError.
  */
-export async function chooseBackup(store: BackupStore, catalog: Catalog, wish: BackupWish): Promise<Manifest> {
+export async function chooseBackup(
+  store: BackupStore,
+  catalog: Catalog,
+  wish: BackupWish,
+): Promise<Manifest> {
   const { backup = '', until, topics: patterns } = wish
   if (catalog.backups.length + catalog.damaged.length === 0) throw noBackupError(store)
   const start = backup === 'yesterday' ? new Date(Date.now() - DAY_MS).toISOString().slice(0, 10) : backup
@@ -117,7 +124,9 @@ export async function chooseBackup(store: BackupStore, catalog: Catalog, wish: B
   if (chosen === undefined) {
     const which = start === '' ? '' : ` ${/^[\d-]{10}$/.test(start) ? 'of' : 'with the id'} ${start}`
     const topics = named.length === 0 ? '' : ` that has ${patterns?.join(' and ')}`
-    throw new CommandError(EXIT.refused, `${store.target} holds no backup${which}${topics}.`, { hint: listHint })
+    throw new CommandError(EXIT.refused, `${store.target} holds no backup${which}${topics}.`, {
+      hint: listHint,
+    })
   }
   if (fitting.some(({ cluster }) => cluster.id !== chosen.cluster.id))
     throw new CommandError(EXIT.usage, `${store.target} holds backups of several clusters.`, {

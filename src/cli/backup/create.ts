@@ -52,7 +52,14 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
     const before = options.full === true ? new Map() : await latestPartitions(job, source.id)
     const defaultFactor = Math.min(REPLICATION_FACTOR_DEFAULT, source.brokerCount)
     const topics = await saveTopics(job, writer, live, before, defaultFactor)
-    const manifest: Manifest = { id, createdAt, cluster: { id: source.id, name: source.name }, selection, topics, ...access }
+    const manifest: Manifest = {
+      id,
+      createdAt,
+      cluster: { id: source.id, name: source.name },
+      selection,
+      topics,
+      ...access,
+    }
     if (!topics.flatMap(blocksOf).every(await storedBlocks(store)))
       throw new CommandError(EXIT.tryAgain, `Blocks were deleted from ${store.target} during the backup.`, {
         hint: 'Take the backup again.',
@@ -60,7 +67,9 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
     await writeManifest(store, manifest)
     const summary = backupSummary(manifest)
     const pruned =
-      options.keep === undefined ? { deletedBackups: [], freedBytes: 0 } : await pruneBackups(job, summary, options.keep)
+      options.keep === undefined
+        ? { deletedBackups: [], freedBytes: 0 }
+        : await pruneBackups(job, summary, options.keep)
     return { ...summary, writtenBytes: writer.writtenBytes, ...pruned }
   })
 }
@@ -79,7 +88,10 @@ async function selectedTopics({ cluster, reporter }: BackupJob, patterns: readon
 }
 
 /** By topic id, from the newest backup of this cluster that has the topic. Blocks that have vanished are left out. */
-async function latestPartitions({ store }: BackupJob, clusterId: string): Promise<Map<string, SavedPartition[]>> {
+async function latestPartitions(
+  { store }: BackupJob,
+  clusterId: string,
+): Promise<Map<string, SavedPartition[]>> {
   const isStored = await storedBlocks(store)
   const latest = new Map<string, SavedPartition[]>()
   const times = new Map<string, string>()
@@ -87,7 +99,10 @@ async function latestPartitions({ store }: BackupJob, clusterId: string): Promis
     for (const { id, partitions } of cluster.id === clusterId ? topics : []) {
       if (createdAt < (times.get(id) ?? '')) continue
       times.set(id, createdAt)
-      latest.set(id, partitions.map((each) => ({ ...each, blocks: each.blocks.filter(isStored) })))
+      latest.set(
+        id,
+        partitions.map((each) => ({ ...each, blocks: each.blocks.filter(isStored) })),
+      )
     }
   })
   return latest
@@ -109,13 +124,19 @@ async function saveTopics(
       deleted.add(topic.id)
       return undefined
     })
-  const lists = await sideBySide(live, LOOKUPS_MAX, (topic) => unlessDeleted(topic, saveLists(cluster, writer, topic.name)))
-  const places = live.flatMap((topic) => Array.from({ length: topic.partitionCount }, (_, partition) => ({ topic, partition })))
+  const lists = await sideBySide(live, LOOKUPS_MAX, (topic) =>
+    unlessDeleted(topic, saveLists(cluster, writer, topic.name)),
+  )
+  const places = live.flatMap((topic) =>
+    Array.from({ length: topic.partitionCount }, (_, partition) => ({ topic, partition })),
+  )
   const tasks = await sideBySide(places, LOOKUPS_MAX, async ({ topic, partition }) => {
     const path = { topic: topic.name, partition }
     return { topic, path, bounds: await unlessDeleted(topic, readBounds(cluster, path)) }
   })
-  reporter.begin(tasks.reduce((sum, { bounds }) => sum + (bounds === undefined ? 0 : bounds.end - bounds.logStart), 0))
+  reporter.begin(
+    tasks.reduce((sum, { bounds }) => sum + (bounds === undefined ? 0 : bounds.end - bounds.logStart), 0),
+  )
   const saved = new Map(live.map(({ id }) => [id, [] as SavedPartition[]]))
   await sideBySide(tasks, TRANSFERS_MAX, async ({ topic, path, bounds }) => {
     if (bounds === undefined) return

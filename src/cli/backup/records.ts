@@ -49,7 +49,9 @@ export class PartitionSaver {
       const now = await readBounds(cluster, this.#path)
       if (now.rewrite === rewrite || now.end <= end) break
       if (count === CATCH_UPS_MAX) {
-        reporter.warn(`${this.#name} was compacted all the time, so keys that changed just now may be missing.`)
+        reporter.warn(
+          `${this.#name} was compacted all the time, so keys that changed just now may be missing.`,
+        )
         break
       }
       ;({ end, rewrite } = now)
@@ -68,7 +70,8 @@ export class PartitionSaver {
   }
 
   async #reusable(bounds: Schemas['CopyBounds'], before: SavedPartition | undefined): Promise<RecordBlock[]> {
-    if (before?.rewrite !== bounds.rewrite || before.end > bounds.end || before.end <= bounds.logStart) return []
+    if (before?.rewrite !== bounds.rewrite || before.end > bounds.end || before.end <= bounds.logStart)
+      return []
     // After a recovery from a lost majority, the same offsets can hold other records.
     if ((await this.#hashBefore(before.end)) !== before.lastSha256) return []
     return before.blocks.filter(
@@ -90,7 +93,9 @@ export class PartitionSaver {
         if (!isProblemWith(error, 'offset-trimmed')) throw error
         this.#start = Math.max(from + 1, Number(error.problem['logStart']))
         this.#blocks = []
-        this.#job.reporter.warn(`${this.#name} was trimmed meanwhile, so its backup begins at offset ${this.#start}.`)
+        this.#job.reporter.warn(
+          `${this.#name} was trimmed meanwhile, so its backup begins at offset ${this.#start}.`,
+        )
       }
     }
   }
@@ -133,7 +138,7 @@ export class PartitionSaver {
 
 /**
  * Stores the records that the partition lacks, up to the first one that was appended at or after `until`.
- * Returns how many it stored. Errors: DamagedBackupError, before any record of that block is sent.
+ * Returns how many it has then. Errors: DamagedBackupError, before any record of that block is sent.
  */
 export async function restorePartition(
   { cluster, store, reporter }: BackupJob,
@@ -150,7 +155,8 @@ export async function restorePartition(
   let storedCount = 0
   for (const block of blocks) {
     if (block.next <= end) {
-      reporter.advance(block.plainBytes, 0)
+      storedCount += block.count
+      reporter.advance(block.plainBytes, block.count)
       continue
     }
     for (const bytes of requestsOf(await readBlock(store, block))) {

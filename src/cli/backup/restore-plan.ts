@@ -7,7 +7,14 @@ import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText, namesText } from '../process/text.ts'
 import { contentsOf, isSelected } from './catalog.ts'
-import { blocksOf, DamagedBackupError, sha256Of, storedBlocks, type Manifest, type SavedTopic } from './format.ts'
+import {
+  blocksOf,
+  DamagedBackupError,
+  sha256Of,
+  storedBlocks,
+  type Manifest,
+  type SavedTopic,
+} from './format.ts'
 import type { BackupJob } from './job.ts'
 
 export interface RestoreWishes {
@@ -39,7 +46,11 @@ export interface RestorePlan {
   readonly nameOf: (topic: string) => string
 }
 
-export async function planRestore(job: BackupJob, backup: Manifest, wishes: RestoreWishes): Promise<RestorePlan> {
+export async function planRestore(
+  job: BackupJob,
+  backup: Manifest,
+  wishes: RestoreWishes,
+): Promise<RestorePlan> {
   const { until, rename = new Map<string, string>() } = wishes
   const saved = backup.topics.filter(({ name }) => isSelected(name, wishes.topics))
   const nameOf = (name: string): string => rename.get(name) ?? name
@@ -47,7 +58,11 @@ export async function planRestore(job: BackupJob, backup: Manifest, wishes: Rest
   const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
   const origin = `backup ${backup.id} ${sha256Of(identity).slice(0, 8)}`
   const origins = new Map((await listTopics(job.cluster)).map(({ name, config }) => [name, config.origin]))
-  const states = statesOf(saved.map(({ name }) => nameOf(name)), origins, origin)
+  const states = statesOf(
+    saved.map(({ name }) => nameOf(name)),
+    origins,
+    origin,
+  )
   checkDeadLetterTopics(saved, nameOf, origins)
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
@@ -100,10 +115,16 @@ function statesOf(
     })
   const taken = areAllCreated ? [] : names.filter((name) => origins.get(name) === null)
   if (taken.length > 0)
-    throw new CommandError(EXIT.refused, `The cluster already has ${namesText(taken)}, so nothing was restored.`, {
-      hint: `A restore never overwrites a topic. Delete it first, choose others with --topics, or add: --rename ${taken[0]}=${taken[0]}-restored`,
-    })
-  return names.map((name) => (origins.has(name) ? (origins.get(name) === null ? 'finished' : 'created') : 'missing'))
+    throw new CommandError(
+      EXIT.refused,
+      `The cluster already has ${namesText(taken)}, so nothing was restored.`,
+      {
+        hint: `A restore never overwrites a topic. Delete it first, choose others with --topics, or add: --rename ${taken[0]}=${taken[0]}-restored`,
+      },
+    )
+  return names.map((name) =>
+    origins.has(name) ? (origins.get(name) === null ? 'finished' : 'created') : 'missing',
+  )
 }
 
 function checkDeadLetterTopics(
@@ -128,7 +149,9 @@ export function retentionMsOf({ cleanup, retentionMs }: Schemas['TopicConfig']):
 function checkRetention(saved: readonly SavedTopic[], { createdAt }: Manifest, wishes: RestoreWishes): void {
   const { until = createdAt, retention } = wishes
   const ageMs = Date.now() - Math.min(Date.parse(createdAt), Date.parse(until))
-  const expired = saved.filter((topic) => retentionMsOf(topic.config) < ageMs && contentsOf(topic).recordCount > 0)
+  const expired = saved.filter(
+    (topic) => retentionMsOf(topic.config) < ageMs && contentsOf(topic).recordCount > 0,
+  )
   if (expired.length === 0 || retention !== undefined) return
   const names = namesText(expired.map(({ name }) => name))
   throw new CommandError(
@@ -149,7 +172,8 @@ function warnOfDifferences(
     if (names.length > 0) reporter.warn(sentence(namesText(names)))
   }
   warn(
-    ({ saved, replicationFactor }) => chosen === undefined && replicationFactor < (saved.replicationFactor ?? 0),
+    ({ saved, replicationFactor }) =>
+      chosen === undefined && replicationFactor < (saved.replicationFactor ?? 0),
     (names) => `The cluster has too few brokers for the former number of replicas of ${names}.`,
   )
   warn(
@@ -157,9 +181,11 @@ function warnOfDifferences(
     (names) => `minInSync is lowered to the number of replicas for ${names}.`,
   )
   if (until === undefined) return
-  if (until > createdAt) reporter.warn(`The backup was taken before ${until}, so it lacks the records in between.`)
+  if (until > createdAt)
+    reporter.warn(`The backup was taken before ${until}, so it lacks the records in between.`)
   warn(
     ({ config }) => until < createdAt && isCompacted(config),
-    (names) => `Keys that changed after that time may be missing from ${names}, because compaction removes earlier records.`,
+    (names) =>
+      `Keys that changed after that time may be missing from ${names}, because compaction removes earlier records.`,
   )
 }

@@ -18,7 +18,7 @@ const TOPIC = '/v1/topics/{topic}'
 
 /**
  * Creates the topics read-only, fills them, and then opens them. Each step can be repeated, and the topics themselves show how far a
- * restore has come. `recordCount` counts only the records that this run has stored.
+ * restore has come. The result lacks the topics that an earlier run has finished.
  */
 export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<RestoredTopic[]> {
   const { api } = job.cluster
@@ -35,12 +35,18 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
     await warnOfExpiry(job, topic)
   })
   await withLastAlone(unfinished, async ({ name: topic, config: { closed, retentionMs } }) => {
-    await api.PATCH(TOPIC, { params: { path: { topic } }, body: { config: { origin: null, closed, retentionMs } } })
+    await api.PATCH(TOPIC, {
+      params: { path: { topic } },
+      body: { config: { origin: null, closed, retentionMs } },
+    })
   })
-  return plan.topics.map(({ saved, name, replicationFactor }) => {
-    const { bytes: _, ...contents } = contentsOf(saved)
-    return { ...contents, name, formerName: saved.name, replicationFactor, recordCount: storedCounts.get(name) ?? 0 }
-  })
+  return unfinished.map((topic) => ({ ...whenRestored(topic), recordCount: storedCounts.get(topic.name)! }))
+}
+
+/** With all records of the backup. */
+export function whenRestored({ saved, name, replicationFactor }: PlannedTopic): RestoredTopic {
+  const { bytes: _, ...contents } = contentsOf(saved)
+  return { ...contents, name, formerName: saved.name, replicationFactor }
 }
 
 async function withLastAlone(topics: readonly PlannedTopic[], work: (topic: PlannedTopic) => Promise<void>) {
@@ -55,7 +61,12 @@ async function restoreRecords(
   const tasks = topics.flatMap(({ name: topic, saved }) =>
     saved.partitions.map((each, partition) => ({ path: { topic, partition }, saved: each })),
   )
-  job.reporter.begin(totalOf(tasks.flatMap(({ saved }) => saved.blocks), 'plainBytes'))
+  job.reporter.begin(
+    totalOf(
+      tasks.flatMap(({ saved }) => saved.blocks),
+      'plainBytes',
+    ),
+  )
   const counts = new Map<string, number>()
   await sideBySide(tasks, TRANSFERS_MAX, async ({ path, saved }) => {
     const count = await restorePartition(job, path, saved, until)
@@ -65,7 +76,10 @@ async function restoreRecords(
 }
 
 /** Records keep their times, so retention deletes the old ones as soon as the topic opens. */
-async function warnOfExpiry({ cluster, reporter }: BackupJob, { name, saved, config }: PlannedTopic): Promise<void> {
+async function warnOfExpiry(
+  { cluster, reporter }: BackupJob,
+  { name, saved, config }: PlannedTopic,
+): Promise<void> {
   const retentionMs = retentionMsOf(config)
   if (retentionMs > Date.now()) return
   const at = `time:${new Date(Date.now() - retentionMs).toISOString()}`

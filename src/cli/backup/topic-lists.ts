@@ -7,8 +7,14 @@ import type { BackupStore } from './stores/store.ts'
 
 export type SavedLists = Pick<SavedTopic, 'lists' | 'deadLetterTopics'>
 
-export async function saveLists({ api }: ClusterClient, writer: BlockWriter, topic: string): Promise<SavedLists> {
-  const save = async (load: (query: object) => Promise<{ items: readonly object[]; nextPageToken?: string }>) => {
+export async function saveLists(
+  { api }: ClusterClient,
+  writer: BlockWriter,
+  topic: string,
+): Promise<SavedLists> {
+  const save = async (
+    load: (query: object) => Promise<{ items: readonly object[]; nextPageToken?: string }>,
+  ) => {
     const blocks: Block[] = []
     for await (const { items } of pages(load))
       if (items.length > 0) blocks.push(await writer.write(Buffer.from(JSON.stringify(items)), items.length))
@@ -18,7 +24,8 @@ export async function saveLists({ api }: ClusterClient, writer: BlockWriter, top
   const deadLetterTopics = new Set<string>()
   const groups = await save(async (query) => {
     const page = await dataOf(api.GET('/v1/topics/{topic}/copy/groups', { params: { path, query } }))
-    for (const { config } of page.items) if (config.deadLetterTopic !== null) deadLetterTopics.add(config.deadLetterTopic)
+    for (const { config } of page.items)
+      if (config.deadLetterTopic !== null) deadLetterTopics.add(config.deadLetterTopic)
     return page
   })
   return { lists: { groups }, deadLetterTopics: [...deadLetterTopics] }
@@ -33,7 +40,10 @@ export async function restoreLists(
   const topic = nameOf(name)
   for await (const group of itemsOf<Schemas['GroupCopy']>(store, lists.groups)) {
     const { deadLetterTopic } = group.config
-    const config = { ...group.config, deadLetterTopic: deadLetterTopic === null ? null : nameOf(deadLetterTopic) }
+    const config = {
+      ...group.config,
+      deadLetterTopic: deadLetterTopic === null ? null : nameOf(deadLetterTopic),
+    }
     const params = { path: { topic, group: group.name } }
     await api.PUT('/v1/topics/{topic}/copy/groups/{group}', { params, body: { ...group, config } })
   }

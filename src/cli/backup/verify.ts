@@ -23,7 +23,8 @@ export async function verifyBackups(
   }
   for (const id of ids) {
     const manifest = await readManifest(store, id).catch(problemOf)
-    if (typeof manifest === 'string') verdicts.push({ id, blockCount: 0, bytes: 0, damage: [{ problem: manifest }] })
+    if (typeof manifest === 'string')
+      verdicts.push({ id, blockCount: 0, bytes: 0, damage: [{ problem: manifest }] })
     if (typeof manifest !== 'object') continue
     const blocks = manifest.topics.flatMap(blocksOf)
     const unread = blocks.filter(({ file }) => !problems.has(file))

@@ -243,9 +243,10 @@ function addExport(topic: Command, output: Output): void {
     .option('--resume', 'resume an interrupted export into a file')
     .option('--local', 'export what one broker has; works without a majority')
     .addOption(
-      new Option('--to <target>', 'write a backup of the topic instead, to a folder or s3://bucket/prefix').conflicts(
-        ['from', 'until', 'partition', 'output', 'resume', 'local', 'key', 'keyPrefix', 'filter'],
-      ),
+      new Option(
+        '--to <target>',
+        'write a backup of the topic instead, to a folder or s3://bucket/prefix',
+      ).conflicts(['from', 'until', 'partition', 'output', 'resume', 'local', 'key', 'keyPrefix', 'filter']),
     )
     .addOption(retrySecondsOption())
     .action((name: string, options: ExportOptions & { to?: string }) =>
@@ -266,15 +267,24 @@ function addImport(topic: Command, output: Output): void {
     .option('--id <id>', 'identifies the import when it is repeated (default: a hash of the file)')
     .option('--repartition', 'choose partitions by key and ignore those in the file')
     .addOption(
-      new Option('--from <target>', 'create the topic from a backup instead, with the same offsets').conflicts(['id', 'repartition']),
+      new Option(
+        '--from <target>',
+        'create the topic from a backup instead, with the same offsets',
+      ).conflicts(['id', 'repartition']),
     )
     .addOption(retentionOption())
     .addOption(retrySecondsOption())
-    .action((name: string, file: string | undefined, options: ImportOptions & RestoreOptions & { from?: string }) => {
-      if (options.from === undefined ? options.retention !== undefined : file !== undefined)
-        throw new CommandError(EXIT.usage, 'Give either a file, or --from with its option --retention.')
-      return options.from === undefined
-        ? importTopic(name, file, options, output)
-        : importBackup(name, options.from, options, output)
-    })
+    .action(
+      (
+        name: string,
+        file: string | undefined,
+        options: ImportOptions & RestoreOptions & { from?: string },
+      ) => {
+        if (options.from === undefined ? options.retention !== undefined : file !== undefined)
+          throw new CommandError(EXIT.usage, 'Give either a file, or --from with its option --retention.')
+        return options.from === undefined
+          ? importTopic(name, file, options, output)
+          : importBackup(name, options.from, options, output)
+      },
+    )
 }

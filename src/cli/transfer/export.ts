@@ -238,9 +238,11 @@ class ExportFile {
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
     // The export may have been interrupted before it created the file.
-    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE_FILE_MODE).catch((error: unknown) => {
-      throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
-    })
+    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE_FILE_MODE).catch(
+      (error: unknown) => {
+        throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
+      },
+    )
     const { size } = await handle.stat()
     if (size < progress.bytes) {
       await handle.close()

@@ -106,11 +106,11 @@ class Loader {
   /** Sends partitions concurrently, each in order. */
   async store(records: readonly ImportedRecord[]): Promise<void> {
     await sideBySide(batchesByPartition(records), Infinity, async (batches) => {
-        for (const batch of batches)
-          await this.#send(batch).catch((error: unknown) => {
-            throw atLines(error, batch, this.#resumeHint)
-          })
-      })
+      for (const batch of batches)
+        await this.#send(batch).catch((error: unknown) => {
+          throw atLines(error, batch, this.#resumeHint)
+        })
+    })
   }
 
   /** Errors: 'sequence-gap' if the cluster lacks earlier records of this producer. */

@@ -11,7 +11,12 @@ test('the programs of examples/', async (t) => {
   if (TESTED_LANGUAGES.includes('typescript')) await t.test('record keys', () => followKeyExamples(reader))
   await t.test('undoing a deletion', () => {
     const code = readFileSync('examples/backup/undo-deletion.sh', 'utf8')
-    return reader.follow({ language: 'sh', code, line: 1, shown: '…sent first\n…Restored 1 topic, 3 records, 1 group…sent second' })
+    return reader.follow({
+      language: 'sh',
+      code,
+      line: 1,
+      shown: '…sent first\n…Restored 1 topic, 3 records, 1 group…sent second',
+    })
   })
   await reader.stop()
 })

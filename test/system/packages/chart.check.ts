@@ -105,8 +105,14 @@ check('the CronJob for backups exists only with a target, and needs its credenti
   assert.doesNotMatch(render(t, ...IMAGE), /CronJob/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=s3://bucket'), /backup\.existingSecret/)
   assert.throws(() => render(t, ...IMAGE, '--set', 'backup.target=/backup'), /backup\.existingClaim/)
-  const { template } = resourcesOf(t, ...OTHER_VALUES).find(({ kind }) => kind === 'CronJob')!.spec.jobTemplate.spec
-  for (const text of ['"s3://bucket/log","--keep=7"', '"secretRef":{"name":"aws"}', 'name":"synod-backup"', '"/more"'])
+  const { template } = resourcesOf(t, ...OTHER_VALUES).find(({ kind }) => kind === 'CronJob')!.spec
+    .jobTemplate.spec
+  for (const text of [
+    '"s3://bucket/log","--keep=7"',
+    '"secretRef":{"name":"aws"}',
+    'name":"synod-backup"',
+    '"/more"',
+  ])
     assert.ok(JSON.stringify(template).includes(text), text)
 })
 

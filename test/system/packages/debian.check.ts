@@ -14,52 +14,55 @@ import { check, npmTarball } from './tools.ts'
 /** On systemd's scale, 100 is a service without any protection. */
 const EXPOSURE_MAX = 15
 
-check('the unpacked .deb runs a broker on its own Node, with its own settings, and the command of its backup timer', async (t) => {
-  const dpkgDeb = installedProgram('dpkg-deb')
-  const out = tempDir(t)
-  const deb = buildDebianPackage(npmTarball(), out, {
-    architecture: THIS_ARCHITECTURE,
-    compression: 'none',
-  })
-  assert.doesNotMatch(runProgram(dpkgDeb, ['--field', deb, 'Depends']), /node/)
-  const root = realpathSync(tempDir(t))
-  runProgram(dpkgDeb, ['--extract', deb, root])
+check(
+  'the unpacked .deb runs a broker on its own Node, with its own settings, and the command of its backup timer',
+  async (t) => {
+    const dpkgDeb = installedProgram('dpkg-deb')
+    const out = tempDir(t)
+    const deb = buildDebianPackage(npmTarball(), out, {
+      architecture: THIS_ARCHITECTURE,
+      compression: 'none',
+    })
+    assert.doesNotMatch(runProgram(dpkgDeb, ['--field', deb, 'Depends']), /node/)
+    const root = realpathSync(tempDir(t))
+    runProgram(dpkgDeb, ['--extract', deb, root])
 
-  // The installation would create the secret. installed.check.ts tests that.
-  writeFileSync(join(root, 'etc/synod/secret'), 'ab'.repeat(32), { mode: 0o600 })
-  const file = join(root, 'etc/synod/broker.yaml')
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/ (\/etc|\/var)/g, ` ${root}$1`))
-  const ports = ['--public-port', '0', '--internal-port', '0']
-  const broker = start(t, [
-    join(root, 'usr/bin/synod'),
-    'serve',
-    '--config',
-    file,
-    ...ports,
-    '--auto-create-topics',
-  ])
-  const [url] = await printed(broker, /http:\/\/127\.0\.0\.1:\d+/)
-  assert.equal(
-    (await fetch(`${url}/v1/topics/greetings/records`, { method: 'POST', body: 'hello' })).status,
-    201,
-  )
+    // The installation would create the secret. installed.check.ts tests that.
+    writeFileSync(join(root, 'etc/synod/secret'), 'ab'.repeat(32), { mode: 0o600 })
+    const file = join(root, 'etc/synod/broker.yaml')
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/ (\/etc|\/var)/g, ` ${root}$1`))
+    const ports = ['--public-port', '0', '--internal-port', '0']
+    const broker = start(t, [
+      join(root, 'usr/bin/synod'),
+      'serve',
+      '--config',
+      file,
+      ...ports,
+      '--auto-create-topics',
+    ])
+    const [url] = await printed(broker, /http:\/\/127\.0\.0\.1:\d+/)
+    assert.equal(
+      (await fetch(`${url}/v1/topics/greetings/records`, { method: 'POST', body: 'hello' })).status,
+      201,
+    )
 
-  const backup = start(t, [join(root, 'usr/bin/synod'), ...backupArguments(root), '--url', url])
-  assert.match(await outputOf(backup), /1 topic, 1 record/)
+    const backup = start(t, [join(root, 'usr/bin/synod'), ...backupArguments(root), '--url', url])
+    assert.match(await outputOf(backup), /1 topic, 1 record/)
 
-  // The process that systemd starts is the broker itself.
-  assert.equal(realpathSync(`/proc/${broker.pid}/exe`), join(root, 'usr/lib/synod/node/bin/node'))
-  assertMemoryOptions(broker.pid)
-  process.kill(broker.pid, 'SIGTERM')
-  await outputOf(broker)
+    // The process that systemd starts is the broker itself.
+    assert.equal(realpathSync(`/proc/${broker.pid}/exe`), join(root, 'usr/lib/synod/node/bin/node'))
+    assertMemoryOptions(broker.pid)
+    process.kill(broker.pid, 'SIGTERM')
+    await outputOf(broker)
 
-  // The comments in the file lead to valid settings for a cluster.
-  const synod = (...args: string[]): string =>
-    runProgram(join(root, 'usr/bin/synod'), args, join(root, 'etc/synod'))
-  synod('tls', 'init', '10.0.0.1')
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^#(?=\w| {2}\S| {4}\w+File)/gm, ''))
-  assert.match(synod('config', 'print', '--config', file), /public\.tls\.keyFile +\S+10\.0\.0\.1\.key/)
-})
+    // The comments in the file lead to valid settings for a cluster.
+    const synod = (...args: string[]): string =>
+      runProgram(join(root, 'usr/bin/synod'), args, join(root, 'etc/synod'))
+    synod('tls', 'init', '10.0.0.1')
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^#(?=\w| {2}\S| {4}\w+File)/gm, ''))
+    assert.match(synod('config', 'print', '--config', file), /public\.tls\.keyFile +\S+10\.0\.0\.1\.key/)
+  },
+)
 
 check('systemd accepts the units and rates the services as well protected', (t) => {
   const analyze = installedProgram('systemd-analyze')
@@ -83,6 +86,8 @@ check('systemd accepts the units and rates the services as well protected', (t) 
 function backupArguments(root: string): string[] {
   const unit = readFileSync(join(root, 'usr/lib/systemd/system/synod-backup.service'), 'utf8')
   const defaults = new URLSearchParams(/^Environment=(.*)/m.exec(unit)![1]!.replaceAll(' ', '&'))
-  const line = /^ExecStart=synod (.*)/m.exec(unit)![1]!.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => defaults.get(name)!)
+  const line = /^ExecStart=synod (.*)/m
+    .exec(unit)![1]!
+    .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => defaults.get(name)!)
   return line.split(' ').map((word) => (word.startsWith('/') ? root + word : word))
 }

@@ -48,7 +48,10 @@ export function addBackup(program: Command, output: Output): void {
     .description('back up a running cluster to a folder or to S3, and restore it')
     .addHelpText('after', HELP)
   const subcommand = (name: string, description: string) =>
-    backup.command(name).description(description).argument(...TARGET)
+    backup
+      .command(name)
+      .description(description)
+      .argument(...TARGET)
 
   withAdminOptions(
     subcommand('create', 'take a backup; it writes only what the target lacks')
@@ -58,7 +61,9 @@ export function addBackup(program: Command, output: Output): void {
   )
     .addOption(retrySecondsOption())
     .addHelpText('after', CREATE_HELP)
-    .action((target: string, options: BackupOptions & ClusterRunOptions) => takeBackup(target, options, output))
+    .action((target: string, options: BackupOptions & ClusterRunOptions) =>
+      takeBackup(target, options, output),
+    )
   subcommand('list', 'list the backups, or the contents of one')
     .option('--backup <which>', `show this one: ${WHICH}`)
     .option('--json', 'print JSON')
@@ -71,12 +76,20 @@ export function addBackup(program: Command, output: Output): void {
   withAdminOptions(
     subcommand('restore', 'bring back topics with their offsets and groups, and keys')
       .option('--backup <which>', `${WHICH} (default: the newest)`)
-      .option('--keys <which>', 'all, none, or names and ids of keys and issuers; without it, they are listed', commaList)
+      .option(
+        '--keys <which>',
+        'all, none, or names and ids of keys and issuers; without it, they are listed',
+        commaList,
+      )
       .option('--topics <patterns>', "only these topics, such as 'orders*,users'", commaList)
       .addOption(new Option('--only-keys', 'no topics').conflicts(['topics', 'rename', 'until']))
       .option('--rename <old=new>', 'restore a topic under another name; can be repeated', renaming)
       .option('--until <time>', 'only records stored before 2026-01-31T12:00:00Z, or 2h ago', pastTime)
-      .option('--replication-factor <count>', 'copies of each partition (default: as many as fit this cluster)', countUpTo(REPLICATION_FACTOR_MAX))
+      .option(
+        '--replication-factor <count>',
+        'copies of each partition (default: as many as fit this cluster)',
+        countUpTo(REPLICATION_FACTOR_MAX),
+      )
       .addOption(retentionOption())
       .option('--dry-run', 'check everything but the contents of blocks, and change nothing'),
   )
@@ -86,16 +99,27 @@ export function addBackup(program: Command, output: Output): void {
 }
 
 export function retentionOption(): Option {
-  return new Option('--retention <choice>', 'off removes retentionMs, so that old records stay').choices(['keep', 'off'])
+  return new Option('--retention <choice>', 'off removes retentionMs, so that old records stay').choices([
+    'keep',
+    'off',
+  ])
 }
 
-export async function takeBackup(target: string, options: BackupOptions & ClusterRunOptions, output: Output): Promise<void> {
+export async function takeBackup(
+  target: string,
+  options: BackupOptions & ClusterRunOptions,
+  output: Output,
+): Promise<void> {
   const run = new BackupRun(target, options, output)
   const created = await run.withProgress(createBackup(run.jobAt(options.cluster), options))
   run.print(created, createdText(created, target, run.elapsedMs))
 }
 
-async function list(target: string, options: RunOptions & { backup?: string }, output: Output): Promise<void> {
+async function list(
+  target: string,
+  options: RunOptions & { backup?: string },
+  output: Output,
+): Promise<void> {
   const run = new BackupRun(target, options, output)
   const catalog = await readCatalog(run.store)
   if (options.backup !== undefined) {
@@ -103,7 +127,8 @@ async function list(target: string, options: RunOptions & { backup?: string }, o
     const backup = catalog.backups.find((each) => each.id === id)!
     return run.print(backup, detailsText(backup))
   }
-  for (const id of catalog.damaged) run.warn(`The manifest of ${id} is damaged, so that backup cannot be restored.`)
+  for (const id of catalog.damaged)
+    run.warn(`The manifest of ${id} is damaged, so that backup cannot be restored.`)
   const isEmpty = catalog.backups.length === 0
   run.print(catalog, isEmpty ? noBackupError(run.store).message : backupsText(catalog.backups))
 }
@@ -116,15 +141,22 @@ interface VerifyOptions extends RunOptions {
 async function verify(target: string, options: VerifyOptions, output: Output): Promise<void> {
   const run = new BackupRun(target, options, output)
   const { store } = run
-  const ids = options.all === true ? await backupIds(store) : [(await chooseBackup(store, await readCatalog(store), options)).id]
+  const ids =
+    options.all === true
+      ? await backupIds(store)
+      : [(await chooseBackup(store, await readCatalog(store), options)).id]
   if (ids.length === 0) throw noBackupError(store)
   const backups = await run.withProgress(verifyBackups({ store, reporter: run }, ids))
   run.print({ backups }, backups.map(verdictText).join('\n'))
   const damaged = backups.filter(({ damage }) => damage.length > 0)
   if (damaged.length > 0)
-    throw new CommandError(EXIT.dataFolder, `${countText(damaged.length, 'backup is', 'backups are')} damaged.`, {
-      hint: 'Later backups would share the damaged blocks, so take the next one with --full. Other topics can still be restored with --topics.',
-    })
+    throw new CommandError(
+      EXIT.dataFolder,
+      `${countText(damaged.length, 'backup is', 'backups are')} damaged.`,
+      {
+        hint: 'Later backups would share the damaged blocks, so take the next one with --full. Other topics can still be restored with --topics.',
+      },
+    )
 }
 
 function commaList(text: string, before: readonly string[] = []): string[] {
@@ -143,7 +175,8 @@ function countUpTo(max: number): (text: string) => number {
 
 function renaming(text: string, before: ReadonlyMap<string, string> = new Map()): Map<string, string> {
   const [, old, name] = /^([^=]+)=([^=]+)$/.exec(text) ?? []
-  if (old === undefined || name === undefined) throw new InvalidArgumentError('Expected two names, such as orders=orders-before.')
+  if (old === undefined || name === undefined)
+    throw new InvalidArgumentError('Expected two names, such as orders=orders-before.')
   return new Map(before).set(old, name)
 }
 
@@ -153,5 +186,7 @@ function pastTime(text: string): string {
   const isTime = /^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(text)
   const timeMs = isTime ? Date.parse(text) : Date.now() - (agoMs ?? NaN)
   if (timeMs >= 0) return new Date(timeMs).toISOString()
-  throw new InvalidArgumentError('Expected a time with its zone, such as 2026-01-31T12:00:00Z, or an age, such as 2h.')
+  throw new InvalidArgumentError(
+    'Expected a time with its zone, such as 2026-01-31T12:00:00Z, or an age, such as 2h.',
+  )
 }

@@ -1,10 +1,10 @@
 import { shellWord } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
-import { chooseBackup, contentsOf, readCatalog, type BackupSummary, type BackupWish, type Catalog } from '../../backup/catalog.ts'
+import { chooseBackup, readCatalog, type BackupSummary, type BackupWish } from '../../backup/catalog.ts'
 import { DamagedBackupError, type Manifest, type SavedAccess } from '../../backup/format.ts'
 import { isSameSeries } from '../../backup/prune.ts'
-import { planRestore, type RestorePlan, type RestoreWishes } from '../../backup/restore-plan.ts'
-import { restoreTopics } from '../../backup/restore.ts'
+import { planRestore, type RestoreWishes } from '../../backup/restore-plan.ts'
+import { restoreTopics, whenRestored, type RestoredTopic } from '../../backup/restore.ts'
 import { checkedSegment } from '../../client/calls.ts'
 import { dataOf } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
@@ -28,22 +28,26 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const plan = await planRestore(job, backup, options.onlyKeys === true ? { topics: [] } : options)
   const series = catalog.backups.filter((each) => isSameSeries(each, backup))
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
-  if (wanted.keys.length + wanted.issuers.length > 0) checkAdministrator(await dataOf(job.cluster.api.GET('/v1/whoami')))
-  warnOfDeletedTopics(run, { ...catalog, backups: series }, backup, options)
-  const isResumed = plan.topics.some(({ state }) => state !== 'missing')
-  const print = (topics: Awaited<ReturnType<typeof restoreTopics>>, access: SavedAccess): void => {
+  if (wanted.keys.length + wanted.issuers.length > 0)
+    checkAdministrator(await dataOf(job.cluster.api.GET('/v1/whoami')))
+  warnOfDeletedTopics(run, series, backup, options)
+  const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
+  if (plan.topics.some(({ state }) => state !== 'missing'))
+    run.note(
+      `Continuing an interrupted restore${finished.length === 0 ? '' : `, which has finished ${namesText(finished)}`}.`,
+    )
+  const print = (topics: readonly RestoredTopic[], access: SavedAccess): void => {
     const result = {
       id: backup.id,
       until: plan.until,
       isDryRun: options.dryRun === true,
-      isResumed,
       topics,
-      keys: access.keys.map(({ hash: _, ...key }) => key),
+      keys: access.keys.map(({ id, name, grants, expiresAt }) => ({ id, name, grants, expiresAt })),
       issuers: access.issuers.map(({ name }) => name),
     }
     run.print(result, restoredText(result, access, run.elapsedMs))
   }
-  if (options.dryRun === true) return print(plannedTopics(plan), wanted)
+  if (options.dryRun === true) return print(plan.topics.map(whenRestored), wanted)
   const pinned = `--backup ${backup.id}${plan.until === undefined ? '' : ` --until ${plan.until}`}`
   const topics = await run.withProgress(restoreTopics(job, plan)).catch((error: unknown) => {
     const next = error instanceof DamagedBackupError ? 'Delete them, or repair the file and' : 'To continue,'
@@ -51,34 +55,44 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   })
   const access = await restoreAccess(job, wanted).catch((error: unknown) => {
     const again = `synod backup restore ${shellWord(target)} --backup ${backup.id} --only-keys`
-    throw withAdvice(error, `The topics are restored. For the keys, run this with --config if need be: ${again}`)
+    throw withAdvice(
+      error,
+      `The topics are restored. For the keys, run this with --config if need be: ${again}`,
+    )
   })
   const kept = accessNames(wanted).filter(([id]) => !accessNames(access).some(([other]) => other === id))
-  if (kept.length > 0) run.warn(`The cluster already has ${namesText(kept.map(([, name]) => name))}, and keeps its own version.`)
+  if (kept.length > 0)
+    run.warn(`The cluster already has ${namesText(kept.map(([, name]) => name))}, and keeps its own version.`)
   print(topics, access)
 }
 
 /** `synod topic import --from`. It takes the topic of that name, or else the only one that the target has. */
-export async function importBackup(name: string, target: string, options: RestoreOptions, output: Output): Promise<void> {
+export async function importBackup(
+  name: string,
+  target: string,
+  options: RestoreOptions,
+  output: Output,
+): Promise<void> {
   const { backups } = await readCatalog(new BackupRun(target, options, output).store)
   const names = [...new Set(backups.flatMap(({ topics }) => topics.map((topic) => topic.name)))]
   const source = names.length === 1 ? names[0]! : checkedSegment(name)
   await restoreBackup(target, { ...options, topics: [source], rename: new Map([[source, name]]) }, output)
 }
 
-function plannedTopics({ topics }: RestorePlan) {
-  return topics.map(({ saved, name, replicationFactor }) => {
-    const { bytes: _, ...contents } = contentsOf(saved)
-    return { ...contents, name, formerName: saved.name, replicationFactor }
-  })
-}
-
 function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, name: string])[] {
-  return [...keys.map(({ id, name }) => [id, name] as const), ...issuers.map(({ name }) => [name, name] as const)]
+  return [
+    ...keys.map(({ id, name }) => [id, name] as const),
+    ...issuers.map(({ name }) => [name, name] as const),
+  ]
 }
 
 /** A key that was revoked after the backup must not return unnoticed, so there is no default. Errors: `usage`. */
-function chosenAccess(run: BackupRun, backup: Manifest, newest: BackupSummary, options: RestoreOptions): SavedAccess {
+function chosenAccess(
+  run: BackupRun,
+  backup: Manifest,
+  newest: BackupSummary,
+  options: RestoreOptions,
+): SavedAccess {
   const all = accessNames(backup)
   const remaining = new Set([...newest.keys.map(({ id }) => id), ...newest.issuers])
   const words = options.keys ?? (options.topics === undefined && all.length > 0 ? undefined : ['none'])
@@ -94,7 +108,8 @@ function chosenAccess(run: BackupRun, backup: Manifest, newest: BackupSummary, o
       { hint: 'Nothing was restored. Add --keys all, --keys none, or --keys NAME,NAME.' },
     )
   }
-  const isChosen = (...names: string[]) => String(words) === 'all' || names.some((name) => words.includes(name))
+  const isChosen = (...names: string[]) =>
+    String(words) === 'all' || names.some((name) => words.includes(name))
   const chosen = {
     keys: backup.keys.filter(({ id, name }) => isChosen(id, name)),
     issuers: backup.issuers.filter(({ name }) => isChosen(name)),
@@ -112,12 +127,18 @@ function checkAdministrator({ grants }: { readonly grants: readonly string[] }):
 }
 
 /** `--until` chooses a later backup, which lacks a topic that was deleted in between. */
-function warnOfDeletedTopics(run: BackupRun, { backups }: Catalog, backup: Manifest, { until, topics }: RestoreOptions): void {
+function warnOfDeletedTopics(
+  run: BackupRun,
+  backups: readonly BackupSummary[],
+  backup: Manifest,
+  { until, topics }: RestoreOptions,
+): void {
   if (until === undefined || topics !== undefined) return
   const earlier = backups.findLast(({ createdAt }) => createdAt < until)
   const names = new Set(backup.topics.map(({ name }) => name))
   const deleted = earlier?.topics.map(({ name }) => name).filter((name) => !names.has(name)) ?? []
-  if (deleted.length > 0) run.warn(`This backup lacks ${namesText(deleted)}, deleted after the backup ${earlier!.id}.`)
+  if (deleted.length > 0)
+    run.warn(`This backup lacks ${namesText(deleted)}, deleted after the backup ${earlier!.id}.`)
 }
 
 function withAdvice(error: unknown, advice: string): unknown {

@@ -43,7 +43,11 @@ export class BackupRun implements BackupReporter {
   }
 
   jobAt(cluster: ClusterClient): BackupJob {
-    return { cluster: cluster.with({ retry: this.#retry, isRepeatable: true }), store: this.store, reporter: this }
+    return {
+      cluster: cluster.with({ retry: this.#retry, isRepeatable: true }),
+      store: this.store,
+      reporter: this,
+    }
   }
 
   withProgress<Result>(work: Promise<Result>): Promise<Result> {

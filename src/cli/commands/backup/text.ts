@@ -35,7 +35,11 @@ function contentsText(topics: readonly Counts[], keyCount: number, issuerCount: 
 }
 
 /** Leaves out the columns of lists that no topic has. */
-function topicsTable<Topic extends Counts>(topics: readonly Topic[], title: string, cellOf: (topic: Topic) => string): string {
+function topicsTable<Topic extends Counts>(
+  topics: readonly Topic[],
+  title: string,
+  cellOf: (topic: Topic) => string,
+): string {
   const lists = Object.entries(LISTS).filter(([, field]) => sumOf(topics, field) > 0)
   return table(
     ['topic', 'partitions', title, 'records', ...lists.map(([word]) => `${word}s`)],
@@ -49,7 +53,11 @@ function topicsTable<Topic extends Counts>(topics: readonly Topic[], title: stri
   )
 }
 
-export function backupTitle({ id, cluster, createdAt }: Pick<BackupSummary, 'id' | 'cluster' | 'createdAt'>): string {
+export function backupTitle({
+  id,
+  cluster,
+  createdAt,
+}: Pick<BackupSummary, 'id' | 'cluster' | 'createdAt'>): string {
   return printable(`Backup ${id} of ${cluster.name}, taken ${momentText(createdAt)}`)
 }
 
@@ -107,38 +115,61 @@ export function verdictText({ id, blockCount, bytes, damage }: BackupVerdict): s
 }
 
 /** `isRevoked` takes the id of a key, or the name of an issuer. */
-export function accessText({ keys, issuers }: SavedAccess, isRevoked: (id: string) => boolean = () => false): string {
+export function accessText(
+  { keys, issuers }: SavedAccess,
+  isRevoked: (id: string) => boolean = () => false,
+): string {
   const expiry = (time?: string) =>
     time === undefined ? '' : `${Date.parse(time) < Date.now() ? 'expired' : 'expires'} ${relativeText(time)}`
   const note = (id: string, otherwise: string) => (isRevoked(id) ? 'REVOKED LATER' : otherwise)
-  const keyRows = keys.map(({ id, name, grants, expiresAt }) => [name, id, grants.join(' ') || 'none', note(id, expiry(expiresAt))])
+  const keyRows = keys.map(({ id, name, grants, expiresAt }) => [
+    name,
+    id,
+    grants.join(' ') || 'none',
+    note(id, expiry(expiresAt)),
+  ])
   const issuerRows = issuers.map(({ name, kind, issuer = '' }) => [name, kind, issuer, note(name, '')])
   const tableOf = (header: string[], rows: string[][]) =>
-    rows.length === 0 ? [] : [table(header, rows.map((row) => row.map(printable)))]
-  return [...tableOf(['key', 'id', 'grants', ''], keyRows), ...tableOf(['issuer', 'kind', 'of', ''], issuerRows)].join('\n\n')
+    rows.length === 0
+      ? []
+      : [
+          table(
+            header,
+            rows.map((row) => row.map(printable)),
+          ),
+        ]
+  return [
+    ...tableOf(['key', 'id', 'grants', ''], keyRows),
+    ...tableOf(['issuer', 'kind', 'of', ''], issuerRows),
+  ].join('\n\n')
 }
 
 interface RestoreResult {
   readonly topics: readonly RestoredTopic[]
   readonly until: string | undefined
   readonly isDryRun: boolean
-  readonly isResumed: boolean
 }
 
-export function restoredText({ topics, until, isDryRun, isResumed }: RestoreResult, access: SavedAccess, elapsedMs: number): string {
+export function restoredText(
+  { topics, until, isDryRun }: RestoreResult,
+  access: SavedAccess,
+  elapsedMs: number,
+): string {
   const { keys, issuers } = access
   const contents = contentsText(topics, keys.length, issuers.length)
-  const named = topics.map((each) => (each.name === each.formerName ? each : { ...each, name: `${each.name} (was ${each.formerName})` }))
+  const named = topics.map((each) =>
+    each.name === each.formerName ? each : { ...each, name: `${each.name} (was ${each.formerName})` },
+  )
   const sentences = [
     isDryRun
       ? `Would restore ${until === undefined ? '' : 'up to '}${contents}. Nothing was changed.`
       : `Restored ${contents} in ${durationText(elapsedMs)}.`,
     until !== undefined && `The records end before ${until}.`,
-    isResumed && !isDryRun && 'An earlier run had stored the other records.',
     !isDryRun && keys.length + issuers.length === 0 && 'No key was restored.',
   ]
   return [
-    topics.length > 0 && `\n${topicsTable(named, 'replicas', ({ replicationFactor }) => String(replicationFactor))}`,
+    topics.length > 0 &&
+      `\n${topicsTable(named, 'replicas', ({ replicationFactor }) => String(replicationFactor))}`,
     accessText(access),
     sentences.filter(Boolean).join(' '),
   ]

@@ -70,7 +70,10 @@ async function backUpAndRestore(scope: Scope, port: number): Promise<void> {
     assert.equal(run.code, code, run.out + run.err)
     return code === 0 ? run.out : run.out + run.err
   }
-  const [source, fresh] = [(await startLocalBroker(scope)).publicUrl, (await startLocalBroker(scope)).publicUrl]
+  const [source, fresh] = [
+    (await startLocalBroker(scope)).publicUrl,
+    (await startLocalBroker(scope)).publicUrl,
+  ]
   const create = ['backup', 'create', TARGET, '--url', source, '--keep', '1', '--json']
   await createTopic(source, 'orders', { partitions: 3 })
   for (const index of upTo(30)) await produce(source, 'orders', `order ${index}`)

@@ -10,7 +10,10 @@ export async function startFlakyLink(scope: Scope, port: number): Promise<number
   let pieceCount = 0
   const server = createServer((client) => {
     const upstream = connect(port, '127.0.0.1')
-    for (const [one, other] of [[client, upstream], [upstream, client]] as const)
+    for (const [one, other] of [
+      [client, upstream],
+      [upstream, client],
+    ] as const)
       one.on('error', () => {}).on('close', () => other.destroy())
     client.pipe(upstream)
     upstream.on('data', (piece) => {

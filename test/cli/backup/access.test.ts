@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { pluck } from '../../support/lists.ts'
+import { runHere } from '../run-command.ts'
+import { startBackupScene, startSite, type Site } from './backup-scene.ts'
+
+const ISSUER = {
+  kind: 'jwt',
+  issuer: 'https://login.example.org',
+  audience: 'synod',
+  jwksUrl: 'https://127.0.0.1:2/keys',
+  rules: [{ claim: 'sub', value: '*', grants: ['read:orders'] }],
+}
+
+function synod({ url }: Site, key: string, words: string) {
+  return runHere([...words.split(' '), '--url', url], { SYNOD_KEY: key })
+}
+
+test('keys and issuers return only by choice, and revoked ones are marked', async (t) => {
+  const { source, fresh, folder } = await startBackupScene(t)
+  await source.topic('orders', 1)
+  const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
+  const createKey = async (words: string) => (await synod(source, ops, `key create ${words}`)).out.trim()
+  const intern = await createKey('intern --grant read:* --grant observe')
+  const headers = { authorization: `Bearer ${ops}`, 'content-type': 'application/json' }
+  const put = await fetch(`${source.url}/v1/issuers/login`, {
+    method: 'PUT',
+    headers,
+    body: JSON.stringify(ISSUER),
+  })
+  assert.equal(put.status, 201, await put.text())
+
+  assert.match((await synod(source, intern, `backup create ${folder}`)).err, /needs the grant admin/)
+  assert.match(
+    (await synod(source, intern, `backup create ${folder}-own --topics *`)).out,
+    /1 topic, 1 record\n/,
+  )
+  const { id } = JSON.parse((await synod(source, ops, `backup create ${folder} --json`)).out) as {
+    id: string
+  }
+  await synod(source, ops, 'key revoke intern')
+  await synod(source, ops, `backup create ${folder}`)
+  const restore = (site: Site, key: string, words = '') =>
+    synod(site, key, `backup restore ${folder} --backup ${id} ${words}`.trim())
+  const isKnown = async (site: Site, key: string) => (await synod(site, key, 'whoami')).code === 0
+
+  const asked = await restore(fresh, '')
+  assert.equal(asked.code, 64)
+  assert.match(asked.err, /\nintern +\w+ +.*read:\*.* REVOKED LATER\n.*\nlogin +jwt/s)
+  assert.match(asked.err, /\nops +\w+ +admin\n/)
+  assert.match((await restore(fresh, '', '--keys ops,nope')).err, /has no key or issuer nope/)
+  assert.equal(await fresh.direct('topic list'), '')
+
+  const chosen = await restore(fresh, '', '--keys ops,login')
+  assert.match(chosen.out, /\nops .*\nlogin .*Restored 1 topic, 1 record, 1 key, 1 issuer/s)
+  assert.match(chosen.err, /The cluster was open/)
+  assert.deepEqual([await isKnown(fresh, ops), await isKnown(fresh, intern)], [true, false])
+  assert.doesNotMatch((await synod(fresh, ops, 'key list')).out, /backup-restore/)
+
+  const rest = await restore(fresh, ops, '--only-keys --keys all --json')
+  const { keys, issuers } = JSON.parse(rest.out) as { keys: { name: string }[]; issuers: string[] }
+  assert.deepEqual([pluck(keys, 'name'), issuers], [['intern'], []])
+  assert.doesNotMatch(rest.out, /hash|scram/)
+  assert.match(rest.err, /brings back intern, revoked.*already has ops and login/s)
+  assert.ok(await isKnown(fresh, intern))
+  assert.match((await restore(fresh, intern, '--only-keys --keys all')).err, /needs the grant admin/)
+
+  const open = await startSite(t)
+  assert.match((await restore(open, '', '--keys none')).out, /No key was restored/)
+  assert.match((await restore(open, '', '--topics orders --rename orders=again')).out, /No key was restored/)
+  assert.equal(await open.direct('topic list'), 'again\norders')
+})
