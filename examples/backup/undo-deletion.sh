@@ -5,7 +5,7 @@ backups=$folder/backups
 trap 'rm -r "$folder"' EXIT
 send_one() {
   group=http://localhost:8080/v1/topics/letters/groups/mailer
-  delivery=$(curl -sS --fail -X POST -o "$folder/letter" -w '%header{delivery}' "$group/next?from=earliest&wait=20s")
+  delivery=$(curl -sS --fail -X POST -o "$folder/letter" -w '%header{synod-delivery}' "$group/next?mode=queue&from=earliest&wait=20s")
   echo "sent $(cat "$folder/letter")"
   curl -sS --fail -o /dev/null -d "{\"delivery\":\"$delivery\",\"rest\":\"done\"}" "$group/settle"
 }

@@ -74,7 +74,7 @@ test('a backup follows the changes that happen while it runs', async (t) => {
     await source.direct('topic erase table ada')
     await source.put('table', { key: 'ada', text: 'new' })
   })
-  const { topics, warnings } = await backUp('--retry-seconds 2')
+  const { topics, warnings } = await backUp()
   assert.deepEqual(pluck(topics, 'name'), ['table', 'trimmed'])
   assert.match(
     warnings.join('\n'),

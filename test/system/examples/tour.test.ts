@@ -68,6 +68,14 @@ curl -s 'localhost:8080/v1/topics/logs/partitions/0/records?from=latest'\n`
   await reader.stop()
 })
 
+test('the first commands of docs/backup.md work as written', async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/backup.md', 'utf8'))
+  assert.match(snippets[0]?.shown ?? '', /the first order/)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  await reader.stop()
+})
+
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
   const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)
