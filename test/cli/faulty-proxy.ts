@@ -22,6 +22,8 @@ export type Fault =
   | 'lost-response'
   /** The connection breaks after this many lines of the response. */
   | { readonly breakAfterLines: number }
+  /** The same for a binary response. */
+  | { readonly breakAfterBytes: number }
   /** The broker gets another path. */
   | { readonly path: string }
   /** The broker does not get the request. This is the response of one that has lost its peers, or of a foreign server. */
@@ -57,6 +59,10 @@ export async function startFaultyProxy(t: TestContext, brokerUrl: string): Promi
         if (fault === 'lost-response') return void response.destroy()
         response.writeHead(answer.statusCode!, { ...answer.headers, connection: 'keep-alive' }).flushHeaders()
         if (fault === undefined || isRedirected) return void answer.pipe(response)
+        if ('breakAfterBytes' in fault)
+          return void buffer(answer).then((body) =>
+            response.write(body.subarray(0, fault.breakAfterBytes), () => response.socket?.end()),
+          )
         let left = fault.breakAfterLines
         createInterface(answer)
           .on(

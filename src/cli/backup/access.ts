@@ -2,8 +2,9 @@
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
+import { namesText } from '../process/text.ts'
 import type { SavedAccess } from './format.ts'
-import type { BackupJob } from './job.ts'
+import { unlessRefused, type BackupJob } from './job.ts'
 
 export const NO_ACCESS: SavedAccess = { keys: [], issuers: [] }
 
@@ -34,16 +35,27 @@ export async function restoreAccess(job: BackupJob, { keys, issuers }: SavedAcce
       for (const id of (await dataOf(api.POST('/v1/copy/keys', { body: { items } }))).existing)
         keptIds.add(id)
     const keptNames = new Set((await dataOf(api.GET('/v1/issuers'))).items.map(({ name }) => name))
-    const missing = issuers.filter(({ name }) => !keptNames.has(name))
-    for (const { name, ...body } of missing)
-      await api.PUT('/v1/issuers/{issuer}', { params: { path: { issuer: name } }, body })
-    return { keys: keys.filter(({ id }) => !keptIds.has(id)), issuers: missing }
+    const added: SavedAccess['issuers'][number][] = []
+    for (const issuer of issuers.filter(({ name }) => !keptNames.has(name))) {
+      const { name, ...body } = issuer
+      const putting = api.PUT('/v1/issuers/{issuer}', { params: { path: { issuer: name } }, body })
+      if (await unlessRefused(job, `The issuer ${name}`, putting)) added.push(issuer)
+    }
+    const kept = [
+      ...keys.filter(({ id }) => keptIds.has(id)),
+      ...issuers.filter(({ name }) => keptNames.has(name)),
+    ]
+    if (kept.length > 0)
+      job.reporter.warn(
+        `The cluster already has ${namesText(kept.map(({ name }) => name))}, and keeps its own version.`,
+      )
+    return { keys: keys.filter(({ id }) => !keptIds.has(id)), issuers: added }
   }
   if (keys.length + issuers.length === 0) return NO_ACCESS
   const { isOpen } = await dataOf(job.cluster.api.GET('/v1/whoami'))
   if (!isOpen) return restore(job.cluster)
   const restored = await withTemporaryKey(job.cluster, restore)
-  if (issuers.length > 0 || keys.some(({ hash }) => hash !== undefined))
+  if (restored.issuers.length > 0 || keys.some(({ hash }) => hash !== undefined))
     job.reporter.warn('The cluster was open to all callers. From now on, each needs a key or a token.')
   return restored
 }

@@ -37,6 +37,8 @@ type LiveTopic = Schemas['TopicSummary']
 
 /** For requests that carry no records. */
 const LOOKUPS_MAX = 16
+/** What a request can get after its topic was deleted, and perhaps created again. */
+const DELETION_CODES = ['topic-not-found', 'topic-deleted', 'partition-not-found', 'offset-out-of-range']
 
 /** Errors: `refused` if a pattern matches no topic. After any error, the target has the same backups as before. */
 export async function createBackup(job: BackupJob, options: BackupOptions): Promise<CreatedBackup> {
@@ -117,11 +119,11 @@ async function saveTopics(
   defaultFactor: number,
 ): Promise<SavedTopic[]> {
   const { cluster, reporter } = job
-  const deleted = new Set<string>()
+  const failures = new Map<string, unknown>()
   const unlessDeleted = <Result>(topic: LiveTopic, work: Promise<Result>) =>
     work.catch((error: unknown) => {
-      if (!isProblemWith(error, 'topic-not-found', 'topic-deleted')) throw error
-      deleted.add(topic.id)
+      if (!isProblemWith(error, ...DELETION_CODES)) throw error
+      failures.set(topic.id, error)
       return undefined
     })
   const lists = await sideBySide(live, LOOKUPS_MAX, (topic) =>
@@ -148,7 +150,8 @@ async function saveTopics(
   const remaining = new Set((await listTopics(cluster)).map(({ id }) => id))
   return live.flatMap(({ name, id, config, replicationFactor: factor }, index) => {
     const replicationFactor = factor === defaultFactor ? undefined : factor
-    if (remaining.has(id) && !deleted.has(id))
+    if (remaining.has(id) && failures.has(id)) throw failures.get(id)
+    if (remaining.has(id))
       return { name, id, config, replicationFactor, partitions: saved.get(id)!, ...lists[index]! }
     reporter.warn(`${name} was deleted meanwhile, so it is not in this backup.`)
     return []

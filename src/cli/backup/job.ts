@@ -1,4 +1,5 @@
 import type { ClusterClient } from '../client/cluster-client.ts'
+import { isProblemWith } from '../client/errors.ts'
 import type { BackupStore } from './stores/store.ts'
 
 /** How many partitions or blocks are in work at once. Each holds about three times the size of a block. */
@@ -18,4 +19,20 @@ export interface BackupJob {
   readonly cluster: ClusterClient
   readonly store: BackupStore
   readonly reporter: BackupReporter
+}
+
+/** An issuer or a webhook depends on the surroundings of a cluster. One that this cluster refuses must not keep the records from their users. */
+export async function unlessRefused(
+  { reporter }: BackupJob,
+  what: string,
+  request: Promise<unknown>,
+): Promise<boolean> {
+  try {
+    await request
+    return true
+  } catch (error) {
+    if (!isProblemWith(error, 'invalid-config')) throw error
+    reporter.warn(`${what} is NOT restored. ${error.message}`)
+    return false
+  }
 }

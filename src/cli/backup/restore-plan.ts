@@ -1,5 +1,6 @@
 // Decides what a restore does, and finds every foreseeable problem before anything is written.
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { majority } from '../../base/majority.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
@@ -79,7 +80,10 @@ export async function planRestore(
     const { minInSync, retentionMs } = topic.config
     const config = {
       ...topic.config,
-      minInSync: minInSync === null ? null : Math.min(minInSync, replicationFactor),
+      minInSync:
+        minInSync !== null && minInSync >= majority(replicationFactor)
+          ? Math.min(minInSync, replicationFactor)
+          : null,
       retentionMs: wishes.retention === 'off' ? null : retentionMs,
     }
     return { saved: topic, name: nameOf(topic.name), replicationFactor, config, state: states[index]! }
@@ -178,7 +182,7 @@ function warnOfDifferences(
   )
   warn(
     ({ saved, config }) => config.minInSync !== saved.config.minInSync,
-    (names) => `minInSync is lowered to the number of replicas for ${names}.`,
+    (names) => `minInSync of ${names} is adjusted to the new number of replicas.`,
   )
   if (until === undefined) return
   if (until > createdAt)

@@ -25,7 +25,7 @@ export async function saveLists(
   const groups = await save(async (query) => {
     const page = await dataOf(api.GET('/v1/topics/{topic}/copy/groups', { params: { path, query } }))
     for (const { config } of page.items)
-      if (config.deadLetterTopic !== null) deadLetterTopics.add(config.deadLetterTopic)
+      if (typeof config?.deadLetterTopic === 'string') deadLetterTopics.add(config.deadLetterTopic)
     return page
   })
   return { lists: { groups }, deadLetterTopics: [...deadLetterTopics] }
@@ -39,12 +39,12 @@ export async function restoreLists(
 ): Promise<void> {
   const topic = nameOf(name)
   for await (const group of itemsOf<Schemas['GroupCopy']>(store, lists.groups)) {
-    const { deadLetterTopic } = group.config
+    const deadLetterTopic = group.config?.deadLetterTopic ?? null
     const config = {
       ...group.config,
       deadLetterTopic: deadLetterTopic === null ? null : nameOf(deadLetterTopic),
     }
-    const params = { path: { topic, group: group.name } }
+    const params = { path: { topic, group: group.name! } }
     await api.PUT('/v1/topics/{topic}/copy/groups/{group}', { params, body: { ...group, config } })
   }
 }

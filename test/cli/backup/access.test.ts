@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
 import { pluck } from '../../support/lists.ts'
 import { runHere } from '../run-command.ts'
@@ -8,7 +9,7 @@ const ISSUER = {
   kind: 'jwt',
   issuer: 'https://login.example.org',
   audience: 'synod',
-  jwksUrl: 'https://127.0.0.1:2/keys',
+  jwks: { keys: [generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ format: 'jwk' })] },
   rules: [{ claim: 'sub', value: '*', grants: ['read:orders'] }],
 }
 
@@ -21,7 +22,7 @@ test('keys and issuers return only by choice, and revoked ones are marked', asyn
   await source.topic('orders', 1)
   const ops = (await synod(source, '', 'key create ops --grant admin')).out.trim()
   const createKey = async (words: string) => (await synod(source, ops, `key create ${words}`)).out.trim()
-  const intern = await createKey('intern --grant read:* --grant observe')
+  const intern = await createKey('intern --grant read:* --grant manage:*')
   const headers = { authorization: `Bearer ${ops}`, 'content-type': 'application/json' }
   const put = await fetch(`${source.url}/v1/issuers/login`, {
     method: 'PUT',

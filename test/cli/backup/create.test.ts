@@ -88,13 +88,13 @@ test('a backup follows the changes that happen while it runs', async (t) => {
 test('a response that breaks is read again at another broker, and a failed backup does not exist', async (t) => {
   const { source, fresh, folder, backUp, restore } = await startBackupScene(t)
   await source.topic('orders', 0)
-  await source.put('orders', { text: 'one\ntwo\nthree' })
+  await source.put('orders', { text: 'one' })
   source.proxy.fault = (request) => (isRecordRead(request) ? NO_QUORUM : undefined)
   await assert.rejects(backUp('--retry-seconds 0'), { exitCode: 75 })
   assert.match((await runHere(['backup', 'list', folder])).out, /holds no backup/)
   assert.deepEqual(readdirSync(join(folder, 'running')), [])
 
-  source.proxy.fault = (request) => (isRecordRead(request) ? { breakAfterLines: 1 } : undefined)
+  source.proxy.fault = (request) => (isRecordRead(request) ? { breakAfterBytes: 30 } : undefined)
   assert.match(
     await commandsAt(source.proxy.url, source.url)(`backup create ${folder}`),
     /1 topic, 1 record\n/,

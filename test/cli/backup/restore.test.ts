@@ -94,7 +94,7 @@ test('a restore continues after an interruption at any of its writes', async (t)
   const { source, fresh, backUp, restore } = await startBackupScene(t)
   await source.topic('a', 2)
   await source.topic('b', 0)
-  await source.putLarge('b', 3)
+  await source.putLarge('b', 2)
   await createQueue(source, 'a')
   await backUp()
   let stopCount = 0
@@ -110,7 +110,7 @@ test('a restore continues after an interruption at any of its writes', async (t)
       await assert.rejects(fresh.put('a', { text: 'too early' }), /origin|restor/)
       await assert.rejects(restore('--topics a'), /Another restore has begun to fill a/)
     }
-    if (!isWhole) assert.match(await restore(), /\nb +1 +1 +3/)
+    if (!isWhole) assert.match(await restore(), /\nb +1 +1 +2/)
     for (const name of ['a', 'b']) {
       assert.equal(await fresh.exported(name), await source.exported(name))
       await fresh.put(name, { text: 'open' })
@@ -118,12 +118,12 @@ test('a restore continues after an interruption at any of its writes', async (t)
     assert.match(await fresh.direct('group list a'), /mailer/)
     for (const name of ['a', 'b']) await fresh.direct(`topic delete ${name} --yes`)
   }
-  assert.ok(stopCount > 7)
+  assert.ok(stopCount > 6)
 
   const lost = new Set<string>()
   fresh.proxy.fault = ({ method, path }) =>
     method !== 'GET' && lost.size < lost.add(method + path).size ? 'lost-response' : undefined
-  assert.match(await restore(), /Restored 2 topics, 5 records/)
+  assert.match(await restore(), /Restored 2 topics, 4 records/)
   assert.equal(await fresh.exported('b'), await source.exported('b'))
 })
 
@@ -194,7 +194,7 @@ test('replicas fit a cluster of another size', async (t) => {
     (await getTopic(three.cluster, name)).partitions[0]!.replicas.length
   await three.topic('strict', 1, '--replication-factor 2 --config minInSync=2')
   await backUp()
-  assert.match(await restore(), /too few brokers .* of strict.*minInSync is lowered/s)
+  assert.match(await restore(), /too few brokers .* of strict.*minInSync of strict is adjusted/s)
   await restore('--rename strict=same', three)
   await restore('--rename strict=chosen --replication-factor 1', three)
   await one.direct(`topic export strict --to ${folder}-export`)

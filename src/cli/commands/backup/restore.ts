@@ -60,9 +60,6 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
       `The topics are restored. For the keys, run this with --config if need be: ${again}`,
     )
   })
-  const kept = accessNames(wanted).filter(([id]) => !accessNames(access).some(([other]) => other === id))
-  if (kept.length > 0)
-    run.warn(`The cluster already has ${namesText(kept.map(([, name]) => name))}, and keeps its own version.`)
   print(topics, access)
 }
 
