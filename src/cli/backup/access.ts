@@ -18,7 +18,8 @@ export async function saveAccess({ api }: ClusterClient): Promise<SavedAccess> {
     const load = (query: object) => dataOf(api.GET('/v1/copy/keys', { params: { query } }))
     for await (const { items } of pages(load)) keys.push(...items)
     const { items } = await dataOf(api.GET('/v1/issuers'))
-    return { keys, issuers: items.map(({ keyStatus: _, ...issuer }) => issuer) }
+    for (const issuer of items) delete issuer.keyStatus
+    return { keys, issuers: items }
   } catch (error) {
     throw withHint(error, {
       forbidden:

@@ -18,7 +18,10 @@ export interface TopicContents {
   readonly name: string
   readonly partitionCount: number
   readonly recordCount: number
+  /** Including that of each webhook. */
   readonly groupCount: number
+  readonly scheduleCount: number
+  readonly webhookCount: number
   /** Of its files, including those that other backups share. */
   readonly bytes: number
 }
@@ -57,6 +60,8 @@ export function contentsOf(topic: SavedTopic): TopicContents {
     partitionCount: partitions.length,
     recordCount: partitions.reduce((sum, { blocks }) => sum + totalOf(blocks, 'count'), 0),
     groupCount: totalOf(lists.groups, 'count'),
+    scheduleCount: totalOf(lists.schedules, 'count'),
+    webhookCount: totalOf(lists.webhooks, 'count'),
     bytes: totalOf(blocksOf(topic), 'bytes'),
   }
 }

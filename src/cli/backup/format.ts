@@ -34,7 +34,7 @@ export interface SavedPartition {
   readonly lastSha256: string | undefined
 }
 
-export type ListName = 'groups'
+export type ListName = 'groups' | 'schedules' | 'webhooks'
 
 export interface SavedTopic extends Pick<Schemas['TopicSummary'], 'name' | 'id' | 'config'> {
   /** Undefined if the topic had the cluster's default. */

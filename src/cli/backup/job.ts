@@ -31,7 +31,7 @@ export async function unlessRefused(
     await request
     return true
   } catch (error) {
-    if (!isProblemWith(error, 'invalid-config')) throw error
+    if (!isProblemWith(error, 'invalid-config', 'invalid-field')) throw error
     reporter.warn(`${what} is NOT restored. ${error.message}`)
     return false
   }

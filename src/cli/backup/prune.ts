@@ -25,7 +25,7 @@ export async function whileMarked<Result>(
 ): Promise<Result> {
   await putMark(store, id)
   let renewal = Promise.resolve()
-  const timer = setInterval(() => (renewal = putMark(store, id).catch(() => undefined)), MARK_RENEWAL_MS)
+  const timer = setInterval(() => void (renewal = putMark(store, id).catch(() => undefined)), MARK_RENEWAL_MS)
   try {
     return await work()
   } finally {

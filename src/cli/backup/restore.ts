@@ -30,9 +30,10 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
   })
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
   const storedCounts = await restoreRecords(job, unfinished, plan.until)
-  await sideBySide(unfinished, TRANSFERS_MAX, async (topic) => {
-    await restoreLists(job, topic.saved, plan.nameOf)
+  const restored = await sideBySide(unfinished, TRANSFERS_MAX, async (topic) => {
+    const webhookCount = await restoreLists(job, topic, plan)
     await warnOfExpiry(job, topic)
+    return { ...whenRestored(topic), recordCount: storedCounts.get(topic.name)!, webhookCount }
   })
   await withLastAlone(unfinished, async ({ name: topic, config: { closed, retentionMs } }) => {
     await api.PATCH(TOPIC, {
@@ -40,7 +41,7 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
       body: { config: { origin: null, closed, retentionMs } },
     })
   })
-  return unfinished.map((topic) => ({ ...whenRestored(topic), recordCount: storedCounts.get(topic.name)! }))
+  return restored
 }
 
 /** With all records of the backup. */

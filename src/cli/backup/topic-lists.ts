@@ -1,11 +1,19 @@
 // What belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
-import { readBlock, type Block, type BlockWriter, type SavedTopic } from './format.ts'
-import type { BackupJob } from './job.ts'
+import { sideBySide } from '../process/side-by-side.ts'
+import { countText } from '../process/text.ts'
+import { readBlock, sha256Of, type Block, type BlockWriter, type SavedTopic } from './format.ts'
+import { unlessRefused, type BackupJob } from './job.ts'
+import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 import type { BackupStore } from './stores/store.ts'
 
 export type SavedLists = Pick<SavedTopic, 'lists' | 'deadLetterTopics'>
+type SavedWebhook = Pick<Schemas['Webhook'], 'name' | 'url' | 'headerNames' | 'selection'>
+
+/** Requests that run at once share their writes to disk. */
+const SCHEDULE_REQUESTS_MAX = 16
 
 export async function saveLists(
   { api }: ClusterClient,
@@ -21,6 +29,16 @@ export async function saveLists(
     return blocks
   }
   const path = { topic }
+  const webhooks = await save(async (query) => {
+    const page = await dataOf(api.GET('/v1/topics/{topic}/webhooks', { params: { path, query } }))
+    const items = page.items.map(({ name, url, headerNames, selection }) => ({
+      name,
+      url,
+      headerNames,
+      selection,
+    }))
+    return { ...page, items }
+  })
   const deadLetterTopics = new Set<string>()
   const groups = await save(async (query) => {
     const page = await dataOf(api.GET('/v1/topics/{topic}/copy/groups', { params: { path, query } }))
@@ -28,27 +46,82 @@ export async function saveLists(
       if (typeof config?.deadLetterTopic === 'string') deadLetterTopics.add(config.deadLetterTopic)
     return page
   })
-  return { lists: { groups }, deadLetterTopics: [...deadLetterTopics] }
+  const schedules = await save((page) => {
+    const query = { ...page, encoded: true, limit: 1_000 }
+    return dataOf(api.GET('/v1/topics/{topic}/schedules', { params: { path, query } }))
+  })
+  return { lists: { groups, schedules, webhooks }, deadLetterTopics: [...deadLetterTopics] }
 }
 
-/** Call it when the records are stored. `nameOf` gives the name of a topic after the restore. */
-export async function restoreLists(
-  { cluster: { api }, store }: BackupJob,
-  { name, lists }: SavedTopic,
-  nameOf: (topic: string) => string,
+/** Call it when the records are stored, and the topic is still read-only. Returns the number of webhooks that the cluster has accepted. */
+export async function restoreLists(job: BackupJob, topic: PlannedTopic, plan: RestorePlan): Promise<number> {
+  await restoreGroups(job, topic, plan)
+  await restoreSchedules(job, topic, plan)
+  return restoreWebhooks(job, topic)
+}
+
+async function restoreGroups(
+  { cluster, store }: BackupJob,
+  { name: topic, saved }: PlannedTopic,
+  { nameOf }: RestorePlan,
 ): Promise<void> {
-  const topic = nameOf(name)
-  for await (const group of itemsOf<Schemas['GroupCopy']>(store, lists.groups)) {
-    const deadLetterTopic = group.config?.deadLetterTopic ?? null
-    const config = {
-      ...group.config,
-      deadLetterTopic: deadLetterTopic === null ? null : nameOf(deadLetterTopic),
+  for await (const groups of pagesOf<Schemas['GroupCopy'] & { name: string }>(store, saved.lists.groups))
+    for (const group of groups) {
+      const former = group.config?.deadLetterTopic ?? null
+      const config = { ...group.config, deadLetterTopic: former === null ? null : nameOf(former) }
+      // With another secret, a webhook would only use up the attempts of its records.
+      const paused = group.paused === true || isWebhookGroup(group.name)
+      const params = { path: { topic, group: group.name } }
+      await cluster.api.PUT('/v1/topics/{topic}/copy/groups/{group}', {
+        params,
+        body: { ...group, config, paused },
+      })
     }
-    const params = { path: { topic, group: group.name! } }
-    await api.PUT('/v1/topics/{topic}/copy/groups/{group}', { params, body: { ...group, config } })
-  }
 }
 
-async function* itemsOf<Item>(store: BackupStore, blocks: readonly Block[]): AsyncGenerator<Item> {
-  for (const block of blocks) yield* JSON.parse((await readBlock(store, block)).toString()) as Item[]
+/** None fires before the topic opens. If a name is listed twice, the later page wins. */
+async function restoreSchedules(
+  { cluster, store, reporter }: BackupJob,
+  { name: topic, saved }: PlannedTopic,
+  { origin }: RestorePlan,
+): Promise<void> {
+  let dueCount = 0
+  for await (const schedules of pagesOf<Schemas['Schedule']>(store, saved.lists.schedules))
+    await sideBySide(schedules, SCHEDULE_REQUESTS_MAX, async ({ name, ...body }) => {
+      const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${body.at}`) }
+      await cluster.api.PUT('/v1/topics/{topic}/schedules/{schedule}', {
+        params: { path: { topic, schedule: name }, header },
+        body,
+      })
+      if (Date.parse(body.at) <= Date.now()) dueCount++
+    })
+  if (dueCount > 0)
+    reporter.warn(
+      `${countText(dueCount, 'schedule')} of ${topic} came due since the backup, and will fire now.`,
+    )
+}
+
+/** Each adopts its restored group. */
+async function restoreWebhooks(job: BackupJob, { name: topic, saved }: PlannedTopic): Promise<number> {
+  let count = 0
+  for await (const webhooks of pagesOf<SavedWebhook>(job.store, saved.lists.webhooks))
+    for (const { name, headerNames, ...body } of webhooks) {
+      const params = { path: { topic, webhook: name } }
+      const putting = job.cluster.api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params, body })
+      if (!(await unlessRefused(job, `The webhook ${name} of ${topic}`, putting))) continue
+      count++
+      const headers = headerNames.map((header) => ` --header '${header}: …'`).join('')
+      job.reporter.warn(
+        [
+          `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers === '' ? '' : ' and headers'}. Run:`,
+          `  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} URL${headers}`,
+          `  synod webhook resume ${topic} ${name}`,
+        ].join('\n'),
+      )
+    }
+  return count
+}
+
+async function* pagesOf<Item>(store: BackupStore, blocks: readonly Block[]): AsyncGenerator<Item[]> {
+  for (const block of blocks) yield JSON.parse((await readBlock(store, block)).toString()) as Item[]
 }

@@ -8,14 +8,14 @@ import { readManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
 import { postBatch } from '../../../src/cli/client/calls.ts'
 import { upTo } from '../../support/lists.ts'
-import { startLocalCluster } from '../../support/local-broker.ts'
+import { startLocalCluster, type BrokerFlags } from '../../support/local-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { startFaultyProxy } from '../faulty-proxy.ts'
 import { clusterAt, commandsAt } from '../run-command.ts'
 
 /** Real brokers. `run` goes through the proxy, and `direct` does not. */
-export async function startSite(t: TestContext, size = 1) {
-  const { publicUrl: url } = (await startLocalCluster(t, size))[0]!
+export async function startSite(t: TestContext, size = 1, flags: BrokerFlags = {}) {
+  const { publicUrl: url } = (await startLocalCluster(t, size, flags))[0]!
   const cluster = clusterAt(url).with({ retry: { seconds: 30, note: () => {} } })
   const proxy = await startFaultyProxy(t, url)
   const direct = commandsAt(url)
@@ -53,8 +53,8 @@ export async function startSite(t: TestContext, size = 1) {
 export type Site = Awaited<ReturnType<typeof startSite>>
 
 /** A cluster to back up, a folder, and a new cluster. */
-export async function startBackupScene(t: TestContext, sizes = { source: 1, fresh: 1 }) {
-  const [source, fresh] = await Promise.all([startSite(t, sizes.source), startSite(t, sizes.fresh)])
+export async function startBackupScene(t: TestContext, { sourceSize = 1, flags = {} } = {}) {
+  const [source, fresh] = await Promise.all([startSite(t, sourceSize, flags), startSite(t, 1, flags)])
   const folder = join(tempDir(t), 'backups')
   return {
     source,

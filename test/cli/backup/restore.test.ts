@@ -183,13 +183,7 @@ test('--backup takes a day or yesterday, and records that have expired need --re
 })
 
 test('replicas fit a cluster of another size', async (t) => {
-  const {
-    source: three,
-    fresh: one,
-    folder,
-    backUp,
-    restore,
-  } = await startBackupScene(t, { source: 3, fresh: 1 })
+  const { source: three, fresh: one, folder, backUp, restore } = await startBackupScene(t, { sourceSize: 3 })
   const replicasOf = async (name: string) =>
     (await getTopic(three.cluster, name)).partitions[0]!.replicas.length
   await three.topic('strict', 1, '--replication-factor 2 --config minInSync=2')

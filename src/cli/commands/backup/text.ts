@@ -12,7 +12,7 @@ type Counts = Omit<TopicContents, 'bytes'>
 
 const PROBLEMS_SHOWN = 10
 /** The lists of a topic, by the singular of their name. */
-const LISTS = { group: 'groupCount' } as const
+const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhookCount' } as const
 
 const numberText = (count: number): string => count.toLocaleString('en')
 

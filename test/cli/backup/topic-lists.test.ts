@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { getGroup } from '../../../src/cli/client/calls.ts'
+import { dataOf } from '../../../src/cli/client/cluster-client.ts'
+import { sideBySide } from '../../../src/cli/process/side-by-side.ts'
+import { within } from '../../support/eventually.ts'
+import { startHttpServer } from '../../support/http-server.ts'
+import { upTo } from '../../support/lists.ts'
+import { NO_QUORUM } from '../faulty-proxy.ts'
+import { startBackupScene, startSite, type Site } from './backup-scene.ts'
+
+const SCHEDULES = '/v1/topics/{topic}/schedules'
+
+test('schedules return, and one that came due fires once, also if the restore is interrupted', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t)
+  const put = (schedule: string, body: object) =>
+    source.api.PUT(`${SCHEDULES}/{schedule}`, { params: { path: { topic: 'mails', schedule } }, body })
+  const listed = async ({ api }: Site) => {
+    const { items } = await dataOf(api.GET(SCHEDULES, { params: { path: { topic: 'mails' } } }))
+    return items.filter(({ name }) => name !== 'soon').toSorted((a, b) => a.name.localeCompare(b.name))
+  }
+  await source.topic('mails', 1)
+  await put('yearly', {
+    cron: '0 9 29 2 *',
+    timeZone: 'Europe/Berlin',
+    key: 'ada',
+    value: { a: 1 },
+    headers: { b: 'c' },
+  })
+  await sideBySide(upTo(20), 20, (index) => put(`later-${index}`, { delay: '7d', text: `mail ${index}` }))
+  await put('soon', { delay: '7d', text: 'due' })
+  // A schedule that is due waits while its topic is closed.
+  await source.direct('topic set mails closed=true')
+  await source.api.POST(`${SCHEDULES}/{schedule}/run`, {
+    params: { path: { topic: 'mails', schedule: 'soon' } },
+  })
+  await backUp()
+
+  fresh.proxy.fault = ({ method }) => (method === 'PATCH' ? NO_QUORUM : undefined)
+  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  fresh.proxy.fault = () => {}
+  assert.match(await restore(), /1 record, 22 schedules.*1 schedule of mails came due/s)
+  assert.deepEqual(await listed(fresh), await listed(source))
+  await fresh.direct('topic set mails closed=false')
+  await within(60_000, async () =>
+    assert.equal(await fresh.direct('tail mails --no-follow'), '0@0 v0\n0@1 due'),
+  )
+})
+
+test('a webhook returns paused at its position, and one that the cluster refuses is named', async (t) => {
+  const flags = { 'webhooks.allow': '127.0.0.1' }
+  const { source, fresh, backUp, restore } = await startBackupScene(t, { flags })
+  const offsets = new Set<unknown>()
+  const { url } = await startHttpServer(t, (request, response) => {
+    offsets.add(request.headers['record-offset'])
+    response.end()
+  })
+  await source.topic('orders', 0)
+  await source.direct(`webhook put orders shop ${url} --header Token:hidden --filter total>0`)
+  await source.put('orders', { value: { total: 1 } })
+  const group = { topic: 'orders', name: '_synod.webhook.shop' }
+  await within(60_000, async () =>
+    assert.equal((await getGroup(source.cluster, group)).partitions[0]!.nextOffset, 1),
+  )
+  await backUp()
+  offsets.clear()
+
+  assert.match(await restore(), /1 webhook.*shop of orders is paused.*--header 'token: …'/is)
+  assert.ok((await getGroup(fresh.cluster, group)).paused)
+  await fresh.put('orders', { value: { total: 0 } }, { value: { total: 2 } })
+  await fresh.direct(`webhook put orders shop ${url} --header Token:hidden`)
+  await fresh.direct('webhook resume orders shop')
+  await within(60_000, () => assert.deepEqual([...offsets], ['2']))
+
+  assert.match(
+    await restore('', await startSite(t)),
+    /1 record, 1 group in.*The webhook shop of orders is NOT restored/s,
+  )
+})
