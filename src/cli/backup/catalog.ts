@@ -49,7 +49,7 @@ export interface BackupWish {
 
 const DAY_MS = 86_400_000
 
-export function isSelected(name: string, patterns: readonly string[] | undefined): boolean {
+export function isTopicChosen(name: string, patterns: readonly string[] | undefined): boolean {
   return patterns?.some((pattern) => isMatch(pattern, name)) ?? true
 }
 

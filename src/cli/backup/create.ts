@@ -6,7 +6,7 @@ import { isProblemWith } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { NO_ACCESS, saveAccess } from './access.ts'
-import { backupSummary, isSelected, readCatalog, type BackupSummary } from './catalog.ts'
+import { backupSummary, isTopicChosen, readCatalog, type BackupSummary } from './catalog.ts'
 import {
   blocksOf,
   BlockWriter,
@@ -17,7 +17,7 @@ import {
   type SavedPartition,
   type SavedTopic,
 } from './format.ts'
-import { TRANSFERS_MAX, type BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import { pruneBackups, whileMarked, type Pruned } from './prune.ts'
 import { PartitionSaver, readBounds } from './records.ts'
 import { saveLists } from './topic-lists.ts'
@@ -78,8 +78,8 @@ export async function createBackup(job: BackupJob, options: BackupOptions): Prom
 
 async function selectedTopics({ cluster, reporter }: BackupJob, patterns: readonly string[] | undefined) {
   const all = await listTopics(cluster)
-  const topics = all.filter(({ name }) => !isInternalTopic(name) && isSelected(name, patterns))
-  const unmatched = patterns?.find((pattern) => !topics.some(({ name }) => isSelected(name, [pattern])))
+  const topics = all.filter(({ name }) => !isInternalTopic(name) && isTopicChosen(name, patterns))
+  const unmatched = patterns?.find((pattern) => !topics.some(({ name }) => isTopicChosen(name, [pattern])))
   if (unmatched !== undefined)
     throw new CommandError(EXIT.refused, `No topic matches ${unmatched}.`, {
       hint: '`synod topic list` shows the topics. A pattern is a name, or the beginning of one followed by *.',
@@ -140,7 +140,7 @@ async function saveTopics(
     tasks.reduce((sum, { bounds }) => sum + (bounds === undefined ? 0 : bounds.end - bounds.logStart), 0),
   )
   const saved = new Map(live.map(({ id }) => [id, [] as SavedPartition[]]))
-  await sideBySide(tasks, TRANSFERS_MAX, async ({ topic, path, bounds }) => {
+  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ topic, path, bounds }) => {
     if (bounds === undefined) return
     const saving = new PartitionSaver(job, writer, path).save(bounds, before.get(topic.id)?.[path.partition])
     const partition = await unlessDeleted(topic, saving)

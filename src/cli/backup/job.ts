@@ -3,7 +3,7 @@ import { isProblemWith } from '../client/errors.ts'
 import type { BackupStore } from './stores/store.ts'
 
 /** How many partitions or blocks are in work at once. Each holds about three times the size of a block. */
-export const TRANSFERS_MAX = 4
+export const BLOCKS_AT_ONCE = 4
 
 /** How a run reports to its user. */
 export interface BackupReporter {

@@ -2,7 +2,7 @@
 import { sideBySide } from '../process/side-by-side.ts'
 import { readCatalog, type BackupSummary } from './catalog.ts'
 import { BLOCK_FILE, blocksOf, manifestFile, MARK_FILE } from './format.ts'
-import { TRANSFERS_MAX, type BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import type { BackupStore } from './stores/store.ts'
 
 export interface Pruned {
@@ -64,7 +64,7 @@ async function deleteUnusedBlocks({ store, reporter }: BackupJob, ownId: string)
   })
   const unused = blocks.filter(({ name }) => !used.has(name))
   if (running === undefined && damaged.length === 0) {
-    await sideBySide([...unused, ...foreign], TRANSFERS_MAX, ({ name }) => store.remove(name))
+    await sideBySide([...unused, ...foreign], BLOCKS_AT_ONCE, ({ name }) => store.remove(name))
     return unused.reduce((sum, { bytes }) => sum + bytes, 0)
   }
   if (unused.length > 0)

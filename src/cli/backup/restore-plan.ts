@@ -7,7 +7,7 @@ import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText, namesText } from '../process/text.ts'
-import { contentsOf, isSelected } from './catalog.ts'
+import { contentsOf, isTopicChosen } from './catalog.ts'
 import {
   blocksOf,
   DamagedBackupError,
@@ -53,7 +53,7 @@ export async function planRestore(
   wishes: RestoreWishes,
 ): Promise<RestorePlan> {
   const { until, rename = new Map<string, string>() } = wishes
-  const saved = backup.topics.filter(({ name }) => isSelected(name, wishes.topics))
+  const saved = backup.topics.filter(({ name }) => isTopicChosen(name, wishes.topics))
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])

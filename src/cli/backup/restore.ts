@@ -3,7 +3,7 @@ import { sideBySide } from '../process/side-by-side.ts'
 import { countText, durationText } from '../process/text.ts'
 import { contentsOf, type TopicContents } from './catalog.ts'
 import { totalOf } from './format.ts'
-import { TRANSFERS_MAX, type BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 import { readBounds, restorePartition } from './records.ts'
 import { retentionMsOf, type PlannedTopic, type RestorePlan } from './restore-plan.ts'
 import { restoreLists } from './topic-lists.ts'
@@ -30,7 +30,7 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
   })
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
   const storedCounts = await restoreRecords(job, unfinished, plan.until)
-  const restored = await sideBySide(unfinished, TRANSFERS_MAX, async (topic) => {
+  const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, async (topic) => {
     const webhookCount = await restoreLists(job, topic, plan)
     await warnOfExpiry(job, topic)
     return { ...whenRestored(topic), recordCount: storedCounts.get(topic.name)!, webhookCount }
@@ -51,7 +51,7 @@ export function whenRestored({ saved, name, replicationFactor }: PlannedTopic): 
 }
 
 async function withLastAlone(topics: readonly PlannedTopic[], work: (topic: PlannedTopic) => Promise<void>) {
-  for (const some of [topics.slice(0, -1), topics.slice(-1)]) await sideBySide(some, TRANSFERS_MAX, work)
+  for (const some of [topics.slice(0, -1), topics.slice(-1)]) await sideBySide(some, BLOCKS_AT_ONCE, work)
 }
 
 async function restoreRecords(
@@ -69,7 +69,7 @@ async function restoreRecords(
     ),
   )
   const counts = new Map<string, number>()
-  await sideBySide(tasks, TRANSFERS_MAX, async ({ path, saved }) => {
+  await sideBySide(tasks, BLOCKS_AT_ONCE, async ({ path, saved }) => {
     const count = await restorePartition(job, path, saved, until)
     counts.set(path.topic, count + (counts.get(path.topic) ?? 0))
   })

@@ -1,6 +1,6 @@
 import { sideBySide } from '../process/side-by-side.ts'
 import { blocksOf, DamagedBackupError, readBlock, readManifest, totalOf, type Block } from './format.ts'
-import { TRANSFERS_MAX, type BackupJob } from './job.ts'
+import { BLOCKS_AT_ONCE, type BackupJob } from './job.ts'
 
 export interface BackupVerdict {
   readonly id: string
@@ -29,7 +29,7 @@ export async function verifyBackups(
     const blocks = manifest.topics.flatMap(blocksOf)
     const unread = blocks.filter(({ file }) => !problems.has(file))
     reporter.begin(totalOf(unread, 'bytes'))
-    await sideBySide(unread, TRANSFERS_MAX, check)
+    await sideBySide(unread, BLOCKS_AT_ONCE, check)
     const damage = manifest.topics.flatMap((topic) =>
       blocksOf(topic)
         .flatMap(({ file }) => problems.get(file) ?? [])

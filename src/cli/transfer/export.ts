@@ -9,7 +9,7 @@ import { chosenSelection, type SelectionOptions } from '../client/selection.ts'
 import { parseOffsets } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
-import { PRIVATE_FILE_MODE, replaceFile } from '../process/private-file.ts'
+import { PRIVATE_FILE_MODE, replacePrivateFile } from '../process/private-file.ts'
 import { recordProgressBar } from '../process/progress-bar.ts'
 import { countText } from '../process/text.ts'
 
@@ -289,7 +289,7 @@ class ExportFile {
 }
 
 function writeProgress(path: string, progress: ExportProgress): Promise<void> {
-  return replaceFile(progressFile(path), JSON.stringify(progress))
+  return replacePrivateFile(progressFile(path), JSON.stringify(progress))
 }
 
 function unwritable(path: string, cause: unknown, hint?: string): CommandError {

@@ -1,7 +1,7 @@
 import { mkdir, open, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { codeOf, CommandError, EXIT, messageOf } from '../../process/errors.ts'
-import { replaceFile } from '../../process/private-file.ts'
+import { replacePrivateFile } from '../../process/private-file.ts'
 import type { BackupStore, StoredFile } from './store.ts'
 
 export class FolderStore implements BackupStore {
@@ -15,7 +15,7 @@ export class FolderStore implements BackupStore {
     return this.#explained('written', async () => {
       const path = resolve(this.target, name)
       const created = await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-      await replaceFile(path, bytes)
+      await replacePrivateFile(path, bytes)
       // After a power failure, a file exists only if each folder on its path was synced.
       for (let each = path; each !== dirname(created ?? path); each = dirname(each))
         await syncFolder(dirname(each))

@@ -11,7 +11,7 @@ import { countText } from '../../process/text.ts'
 import { withAdminOptions } from '../options.ts'
 import { restoreBackup, type RestoreOptions } from './restore.ts'
 import { BackupRun, type ClusterRunOptions, type RunOptions } from './run.ts'
-import { backupsText, createdText, detailsText, verdictText } from './text.ts'
+import { backupsText, createdText, detailsText, integrityText } from './text.ts'
 
 const TARGET = ['<target>', 'a folder, or s3://bucket/prefix'] as const
 const WHICH = 'an id, a day such as 2026-01-31 (UTC), or yesterday'
@@ -147,7 +147,7 @@ async function verify(target: string, options: VerifyOptions, output: Output): P
       : [(await chooseBackup(store, await readCatalog(store), options)).id]
   if (ids.length === 0) throw noBackupError(store)
   const backups = await run.withProgress(verifyBackups({ store, reporter: run }, ids))
-  run.print({ backups }, backups.map(verdictText).join('\n'))
+  run.print({ backups }, backups.map(integrityText).join('\n'))
   const damaged = backups.filter(({ damage }) => damage.length > 0)
   if (damaged.length > 0)
     throw new CommandError(

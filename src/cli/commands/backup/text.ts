@@ -102,7 +102,7 @@ export function detailsText(backup: BackupSummary): string {
   return `${backupTitle(backup)}\n${fields}\n\n${topicsTable(topics, 'size', ({ bytes }) => bytesText(bytes))}`
 }
 
-export function verdictText({ id, blockCount, bytes, damage }: BackupVerdict): string {
+export function integrityText({ id, blockCount, bytes, damage }: BackupVerdict): string {
   if (damage.length === 0)
     return `${id} is ${outColors.green('intact')}: ${countText(blockCount, 'block')}, ${bytesText(bytes)}.`
   const topics = [...new Set(damage.flatMap(({ topic }) => topic ?? []))]
