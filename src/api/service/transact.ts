@@ -13,7 +13,7 @@ import { checkDistinct } from './groups/deliveries.ts'
 import { consumeNeed, findGroupRef, type GroupAddress } from './groups/lookup.ts'
 import { ownerOf } from './produce/key-producers.ts'
 import { checkRecord, planAppend, type AppendPlan, type PlacedDraft } from './produce/plan.ts'
-import { AdmittedWrite, appendParts, type RecordReceipt } from './produce/write.ts'
+import { appendParts, type GrowingWrite, type RecordReceipt } from './produce/write.ts'
 import { findOrCreateTopic } from './topics.ts'
 
 const { singleParticipants: PARTICIPANTS_MAX } = TRANSACTION_LIMITS
@@ -69,17 +69,22 @@ interface StoredReceipts {
 export async function transact(
   caller: Caller,
   byteCount: number,
-  parse: (admitted: AdmittedWrite) => TransactionRequest,
+  parse: (admitted: GrowingWrite) => TransactionRequest,
 ): Promise<Committed> {
   caller.authorize({ rule: 'writer' })
-  const admitted = new AdmittedWrite(caller, byteCount)
+  const { service, meter } = caller
+  const leaves = [service.admission.enter(meter.writer, byteCount)]
+  const grow = (more: number): void => {
+    meter.pay('produceBytesPerSecond', more)
+    leaves.push(service.admission.raise(meter.writer, byteCount, byteCount + more))
+  }
   try {
-    const request = parse(admitted)
+    const request = parse({ grow })
     const { records } = request
     const { stored, isReplay } = await run(caller, request)
     return { records, receipts: receiptsOf(records, stored, isReplay), isReplay }
   } finally {
-    admitted.end()
+    for (const leave of leaves) leave()
   }
 }
 

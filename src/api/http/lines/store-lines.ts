@@ -106,7 +106,7 @@ async function checkAll(
   { meter }: Exchange,
   batches: PlannedBatches,
   { context }: LineRules,
-  { admitted }: ProduceRequest,
+  write: ProduceRequest,
 ): Promise<void> {
   const inheritedBytes = context === undefined ? 0 : contextBytes(context)
   const countMax = Math.min(LINES_MAX, Math.floor(INHERITED_BYTES_MAX / inheritedBytes))
@@ -122,7 +122,7 @@ async function checkAll(
       hint: FEWER_LINES_HINT,
     })
   }
-  admitted.resize(largestBytes)
+  write.reserve(largestBytes)
 }
 
 async function storeBatch(write: ProduceRequest, plan: AppendPlan, outcome: LinesOutcome): Promise<void> {

@@ -3,7 +3,7 @@ import { isContextHeader } from '../../../services/log/port/context-headers.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
 import { checkHeaders } from '../../service/produce/record-limits.ts'
-import type { AdmittedWrite } from '../../service/produce/write.ts'
+import type { GrowingWrite } from '../../service/produce/write.ts'
 import type { RequestHead } from '../server/request.ts'
 import { fromWire } from './record-draft.ts'
 
@@ -66,11 +66,11 @@ export function withContext(draft: RecordDraft, context: ContextHeaders | undefi
 export function allWithContext<Placed extends PlacedDraft>(
   records: Placed[],
   context: ContextHeaders | undefined,
-  admitted: AdmittedWrite,
+  write: GrowingWrite,
 ): Placed[] {
   if (context === undefined) return records
   checkHeaders(context, invalid)
-  admitted.grow(records.length * contextBytes(context))
+  write.grow(records.length * contextBytes(context))
   return records.map((record) => ({ ...record, draft: withContext(record.draft, context) }))
 }
 

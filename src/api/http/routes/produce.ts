@@ -158,7 +158,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
         const sent = draftFromRequest(request, query, headers['record-timestamp'])
-        const draft = withContext(sent, contextOf(request.incoming))
+        const context = contextOf(request.incoming)
+        const draft = context === undefined ? sent : withContext(sent, context)
         const options = plainOptionsOf(request, headers, query.acks)
         const found = write.findTopic()
         const topic = found instanceof Promise ? await found : found
@@ -206,7 +207,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       const write = new ProduceRequest(request, params.topic, request.body.length)
       try {
         const options = plainOptionsOf(request, headers, query.acks)
-        const records = allWithContext(parseBatch(request.body), contextOf(request.incoming), write.admitted)
+        const records = allWithContext(parseBatch(request.body), contextOf(request.incoming), write)
         const found = write.findTopic()
         const plan = planAppend(request, found instanceof Promise ? await found : found, records, options)
         const elsewhere = redirectionOf(request, query, plan)

@@ -33,37 +33,9 @@ export function checkWriteRoom({ service, meter }: Caller, byteCount: number): v
   service.admission.check(meter.writer, byteCount)
 }
 
-/** A request's place in the write queue. Always call `end`. */
-export class AdmittedWrite {
-  readonly #caller: Caller
-  #byteCount: number
-  #leave: (() => void) | undefined
-
-  /** Errors: 'overloaded'. */
-  constructor(caller: Caller, byteCount: number) {
-    this.#caller = caller
-    this.#byteCount = byteCount
-    this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
-  }
-
-  /** Charges the caller for bytes that were not in the body as it was sent. Errors: 'overloaded'. */
-  grow(byteCount: number): void {
-    this.#caller.meter.pay('produceBytesPerSecond', byteCount)
-    this.resize(this.#byteCount + byteCount)
-  }
-
-  /** Errors: 'overloaded'. */
-  resize(byteCount: number): void {
-    const { service, meter } = this.#caller
-    // It enters again as a whole, because a request above the limit is admitted only if it is alone.
-    this.end()
-    this.#leave = service.admission.enter(meter.writer, (this.#byteCount = byteCount))
-  }
-
-  end(): void {
-    this.#leave?.()
-    this.#leave = undefined
-  }
+/** Charges the caller of a write for bytes that were not in its body. Call it at most once. Errors: 'overloaded'. */
+export interface GrowingWrite {
+  grow(byteCount: number): void
 }
 
 /** Counts a write of another kind than a produce against the same limit. Errors: 'overloaded', and those of `write`. */
@@ -80,17 +52,31 @@ export async function whileWriting<Result>(
  * One request to store records. Create it before the records are parsed, because under overload rejecting must be much cheaper
  * than storing. Then find its topic, `planAppend`, and `append`. Always call `end`.
  */
-export class ProduceRequest {
+export class ProduceRequest implements GrowingWrite {
   readonly #caller: Caller
   readonly #need: Need & { readonly topic: string }
-  readonly admitted: AdmittedWrite
+  readonly #byteCount: number
+  readonly #leave: () => void
+  #leaveMore: (() => void) | undefined
 
   /** `byteCount` is the size of the request. Errors: 'overloaded', and those of `Caller.authorize`. */
   constructor(caller: Caller, topicName: string, byteCount: number) {
     this.#caller = caller
     this.#need = { rule: 'produce-keys', topic: topicName }
     caller.authorize(this.#need)
-    this.admitted = new AdmittedWrite(caller, byteCount)
+    this.#byteCount = byteCount
+    this.#leave = caller.service.admission.enter(caller.meter.writer, byteCount)
+  }
+
+  grow(byteCount: number): void {
+    this.#caller.meter.pay('produceBytesPerSecond', byteCount)
+    this.reserve(this.#byteCount + byteCount)
+  }
+
+  /** Instead of `grow`, for bytes that are paid for: raises the request's size in the write queue. Errors: 'overloaded'. */
+  reserve(totalBytes: number): void {
+    const { service, meter } = this.#caller
+    this.#leaveMore = service.admission.raise(meter.writer, this.#byteCount, totalBytes)
   }
 
   /** Like `findOrCreateTopic`. */
@@ -105,7 +91,8 @@ export class ProduceRequest {
   }
 
   end(): void {
-    this.admitted.end()
+    this.#leave()
+    this.#leaveMore?.()
   }
 }
 

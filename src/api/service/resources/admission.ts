@@ -67,6 +67,14 @@ export class Admission {
     }
   }
 
+  /** Raises the size of a write that has entered. Returns a further function to call when it has finished. Errors: 'overloaded'. */
+  raise(caller: Writer, enteredBytes: number, totalBytes: number): () => void {
+    const more = Math.max(0, totalBytes - enteredBytes)
+    if (more > 0 && this.#bytes > enteredBytes) this.check(caller, more)
+    this.#add(caller, more)
+    return () => this.#add(caller, -more)
+  }
+
   /** At most one write is in progress. */
   get isIdle(): boolean {
     return this.#count <= 1
