@@ -16,8 +16,6 @@ export interface Received {
 /** Returns a status, or nothing if it deals with the response itself. */
 export type Respond = (request: Received, response: ServerResponse) => number | void
 
-export type Receiver = Awaited<ReturnType<typeof startReceiver>>
-
 /** An HTTP server on loopback that keeps all requests. A test can replace `respond` at any time. */
 export async function startReceiver(t: Scope, respond: Respond = () => 204) {
   const requests: Received[] = []

@@ -104,6 +104,10 @@ export const SAMPLE_LOG = [
   { kind: 'rotateWebhookSecret', ...WEBHOOK, secret: 'second', atMs: 10, graceMs: 5 },
   { kind: 'deleteWebhook', ...WEBHOOK },
   {
+    kind: 'restoreKeys',
+    keys: [{ ...KEY, id: 'RestoredKey1', hash: 'r'.repeat(43), grants: [], limits: {} }],
+  },
+  {
     kind: 'revokeKey',
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
