@@ -134,6 +134,7 @@ type newRecordHead struct {
 	Timestamp         *time.Time        `json:"timestamp,omitempty"`
 	ExpectedKeyOffset *int64            `json:"expectedKeyOffset,omitempty"`
 	binaryFields
+	timingFields
 }
 
 // binaryFields holds the key and the header values that are not UTF-8. encoding/json writes []byte as base64.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -14,6 +15,8 @@ const (
 	backoffFirst = 100 * time.Millisecond
 	backoffMax   = 5 * time.Second
 )
+
+var schedulePath = regexp.MustCompile(`/v1/topics/[^/]+/schedules/[^/]+$`)
 
 func isUnclear(err error) bool {
 	switch err := err.(type) {
@@ -55,6 +58,10 @@ func isHarmlessTwice(request *http.Request) bool {
 	}
 	// A second erasure of the same keys removes what the first one would.
 	if request.Method == http.MethodPost && strings.HasSuffix(request.URL.Path, "/erase") {
+		return true
+	}
+	// Brokers remember how a schedule has ended.
+	if request.Method == http.MethodDelete && schedulePath.MatchString(request.URL.Path) {
 		return true
 	}
 	return request.Header.Get("Idempotency-Key") != "" || request.Header.Get("Producer-Id") != ""

@@ -40,6 +40,7 @@ func main() {
 	report("binary-keys", func() { binaryKeys(ctx, client) })
 	report("keys", func() { keys(ctx, client) })
 	report("traces", func() { traces(ctx, client) })
+	report("schedules", func() { schedules(ctx, client) })
 	report("table", func() { table(ctx, must(synod.New(urls))) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})
@@ -54,4 +55,5 @@ func main() {
 	report("wrong-port", func() { wrongPort(ctx, urls) })
 	report("broken-stream", func() { brokenStream(ctx, stub) })
 	report("large-frame", func() { largeFrame(ctx, stub) })
+	report("lost-response", func() { lostResponse(ctx, stub) })
 }

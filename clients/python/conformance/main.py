@@ -11,6 +11,7 @@ from hard_json import hard_json
 from keys import keys, table
 from pipeline import batches, ingest, odd_text, page_wait
 from record_cases import RecordCases
+from schedules import lost_response, schedules
 from talk import ask, report
 from traces import traces
 
@@ -30,6 +31,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("binary-keys", lambda: binary_keys(client))
         await report("keys", lambda: keys(client))
         await report("traces", lambda: traces(client))
+        await report("schedules", lambda: schedules(client))
         await report("table", lambda: table(urls))
         await report("resume", lambda: resume(client))
         await ask("start-all")
@@ -44,6 +46,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("wrong-port", lambda: wrong_port(urls))
         await report("broken-stream", lambda: broken_stream(stub_url))
         await report("large-frame", lambda: large_frame(stub_url))
+        await report("lost-response", lambda: lost_response(stub_url))
 
 
 asyncio.run(main(sys.argv[1].split(","), sys.argv[2]))

@@ -7,6 +7,7 @@ import { hardJson } from './hard-json.ts'
 import { keys, table } from './keys.ts'
 import { pipelineCases } from './pipeline.ts'
 import { recordCases } from './records.ts'
+import { lostResponse, schedules } from './schedules.ts'
 import { ask, hangUp, report } from './talk.ts'
 import { traces } from './traces.ts'
 
@@ -17,10 +18,12 @@ await report('hard-json', () => hardJson(urls))
 await report('binary-keys', () => binaryKeys(urls))
 await report('keys', () => keys(urls))
 await report('traces', () => traces(urls))
+await report('schedules', () => schedules(urls))
 await report('table', () => table(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)
 for (const [name, run] of pipelineCases(shared)) await report(name, run)
 for (const [name, run] of connectionCases(urls, process.argv[3] ?? '')) await report(name, run)
+await report('lost-response', () => lostResponse(process.argv[3] ?? ''))
 hangUp()

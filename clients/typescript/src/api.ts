@@ -2,6 +2,7 @@ import createFetchClient, { type Client, type ClientOptions } from 'openapi-fetc
 import type { components, paths } from './generated/schema.ts'
 import type { Problem } from './problem.ts'
 import type { Receipt, RecordInput, SynodRecord } from './records.ts'
+import type { Schedule, ScheduleReceipt } from './schedules.ts'
 
 export type { components, operations, paths } from './generated/schema.ts'
 
@@ -31,5 +32,7 @@ export type HandWritten = [
   Fits<Schemas['Record'], SynodRecord>,
   Fits<Schemas['Receipt'], Receipt>,
   Fits<RecordInput, Schemas['RecordInput']>,
+  Fits<Schemas['Schedule'], Schedule>,
+  Fits<Schemas['ScheduleReceipt'], ScheduleReceipt>,
   Fits<Schemas['Problem'], Problem>,
 ]

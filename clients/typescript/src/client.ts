@@ -38,6 +38,7 @@ import type {
 import { subscribeBatches, subscribeRecords } from './pattern.ts'
 import { Reachability } from './reachability.ts'
 import type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
+import { Schedules, type Due, type ScheduledRecord, type ScheduleReceipt } from './schedules.ts'
 import { selectionFields, type RecordKey } from './selection.ts'
 import { streamLines, streamRecords } from './stream.ts'
 import type { EachBatchOptions, EachRecordOptions } from './subscribe.ts'
@@ -62,6 +63,7 @@ export type * from './options.ts'
 export { NoResponse, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordLine, RecordPage, SynodRecord } from './records.ts'
+export type * from './schedules.ts'
 export type { RecordKey, Selection } from './selection.ts'
 export type { Table, TableOptions } from './table.ts'
 export { inTraceOf } from './trace.ts'
@@ -89,6 +91,13 @@ export interface SynodClient {
   ): Promise<readonly Receipt[]>
   /** Produces one record with a raw value. */
   produceBytes(topic: string, value: Uint8Array, options?: ProduceBytesOptions): Promise<Receipt>
+  /**
+   * Appends the record exactly once when it is due, and resolves once a majority has its schedule on disk. The receipt has the
+   * schedule's random name, for `schedules(topic).cancel`. Its retries schedule nothing twice.
+   */
+  produceLater(topic: string, record: ScheduledRecord, due: Due, options?: CallOptions): Promise<ScheduleReceipt>
+  /** Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. */
+  schedules(topic: string): Schedules
   /**
    * Stores up to 1,000 records in any topics, and acknowledges the records in `done`: all of it, or nothing. Resolves with one
    * receipt for each record, in order. Rejects with `delivery-lost` if this worker no longer holds a record of `done`.
@@ -189,6 +198,9 @@ export function createSynodClient(
     work: (topic, more, handler) => work(linked(topic, more), reachability, handler),
     consumeBatches: (topic, more) => consumeBatches(linked(topic, more), reachability),
     workBatch: (topic, more, handler) => workBatch(linked(topic, more), reachability, handler),
+    produceLater: async (topic, record, due, more = {}) =>
+      new Schedules(brokers, topic).put(drawKey(), record, due, checked(more, OPTIONS.call)),
+    schedules: (topic) => new Schedules(brokers, topic),
     values: (topic) => new Values(brokers, topic),
     async table(topic, more = {}) {
       checked(more, OPTIONS.table)

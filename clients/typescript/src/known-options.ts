@@ -34,6 +34,8 @@ export const OPTIONS = {
   put: ['ifMatch', 'ifAbsent', 'contentType', 'headers', ...WRITE],
   delete: ['ifMatch', ...WRITE],
   list: ['keyPrefix', 'consistency', ...READ],
+  putSchedule: ['idempotencyKey', ...CALL],
+  timing: ['delayMs', 'at', 'cron', 'timeZone'],
   table: ['keyPrefix', 'onChange', 'signal'],
 } as const
 

@@ -1,6 +1,6 @@
 import type { Language } from '../../snippets/languages.ts'
 
-export type ExampleName = 'producer' | 'subscriber' | 'worker' | 'bulk' | 'projection' | 'traced'
+export type ExampleName = 'producer' | 'subscriber' | 'worker' | 'bulk' | 'projection' | 'later' | 'traced'
 
 /** The path of a program in examples/, from the root of the repository. */
 export function exampleFile(language: Language, name: ExampleName): string {

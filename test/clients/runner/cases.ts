@@ -10,6 +10,7 @@ export const CASES = [
   'binary-keys',
   'keys',
   'traces',
+  'schedules',
   'table',
   'resume',
   'not-found',
@@ -23,6 +24,7 @@ export const CASES = [
   'wrong-port',
   'broken-stream',
   'large-frame',
+  'lost-response',
 ] as const
 
 export type CaseName = (typeof CASES)[number]

@@ -16,10 +16,12 @@ const OUTPUTS: Readonly<Record<ExampleName, string>> = {
   worker: '…ada owes 30…',
   bulk: '…sum 50005000',
   projection: '…ada 42…',
+  later: 'due at …\nyour tea is ready',
   traced: 'ordered in trace …\nshipped a book in trace …\ntraces: 1',
 }
 /** These programs end by themselves. Their filters print last, so that Ctrl-C does not come before the ack. */
 const FILTERS: Partial<typeof OUTPUTS> = {
+  later: ' | tail -n 2',
   traced: ` | awk '{ print } !seen[$NF]++ { count++ } END { print "traces: " count }'`,
 }
 const CURL_OUTPUTS: Partial<typeof OUTPUTS> = {

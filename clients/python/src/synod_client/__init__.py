@@ -10,6 +10,7 @@ from .ingest import IngestResult
 from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
+from .schedules import Schedule, ScheduleReceipt, Schedules
 from .selection import Selection
 from .session import Credit
 from .subscription import BatchSubscription, Subscription
@@ -33,6 +34,9 @@ __all__ = [
     "PermanentFailure",
     "Receipt",
     "Record",
+    "Schedule",
+    "ScheduleReceipt",
+    "Schedules",
     "Selection",
     "Subscription",
     "SynodClient",

@@ -77,10 +77,11 @@ class Brokers:
         timeout: float,
         tries_max: int | None = None,
         is_stream: bool = False,
+        is_repeatable: bool = True,
     ) -> httpx.Response:
         """
-        Returns a response with a status of success. The request must be idempotent. `timeout`: seconds for all
-        attempts together. With `is_stream`, the body is not buffered and the caller must close the response.
+        Returns a response with a status of success. `timeout`: seconds for all attempts together. With `is_stream`, the body is
+        not buffered and the caller must close the response. Only with `is_repeatable` is an unknown outcome retried.
         """
         # Any other path could change the host, which would then get the credentials.
         if not path.startswith("/"):
@@ -124,7 +125,7 @@ class Brokers:
                     self.move_on(url)
                 wait = max(backoff(failures), _retry_after(error))
                 is_over = failures == tries_max or time.monotonic() + wait > give_up_at
-                if is_over or not _is_worth_another(error):
+                if is_over or not _is_worth_another(error) or (may_have_happened and not is_repeatable):
                     if may_have_happened and not _is_unclear(error):
                         raise _as_unclear(error) from error
                     raise

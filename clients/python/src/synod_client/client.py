@@ -2,8 +2,9 @@
 
 import asyncio
 import json
+import secrets
 from collections.abc import AsyncIterator, Mapping, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 from types import TracebackType
 from typing import Any, Literal, Self
 
@@ -19,6 +20,7 @@ from .pattern import PatternSubscription
 from .problem import NoResponse, SynodError
 from .produce import Payload, Produce
 from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
+from .schedules import ScheduleReceipt, Schedules
 from .selection import Key, Selection, selection_query
 from .session import Credit
 from .stream import lines_of, record_of
@@ -148,6 +150,25 @@ class SynodClient(GroupCalls):
         payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
         call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
         return (await call.run(idempotency_key, from_record))[0]
+
+    async def produce_later(
+        self,
+        topic: str,
+        record: NewRecord,
+        *,
+        delay: float | timedelta | None = None,
+        at: datetime | None = None,
+        timeout: float = CALL_TIMEOUT,
+    ) -> ScheduleReceipt:
+        """
+        Appends the record exactly once, after `delay` (seconds) or `at` a time, and returns once a majority has its schedule on
+        disk. The receipt has the schedule's random name, for `schedules(topic).cancel`. Its retries schedule nothing twice.
+        """
+        return await self.schedules(topic, timeout=timeout).put(secrets.token_hex(16), record, delay=delay, at=at)
+
+    def schedules(self, topic: str, *, timeout: float = CALL_TIMEOUT) -> Schedules:
+        """Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. `timeout`: seconds for each request."""
+        return Schedules(self._brokers, topic, timeout)
 
     async def transact(
         self,

@@ -30,6 +30,7 @@ public final class Main {
       Talk.report("binary-keys", () -> BinaryKeysCase.run(client));
       Talk.report("keys", () -> KeyCases.keys(client));
       Talk.report("traces", () -> TracesCase.run(client));
+      Talk.report("schedules", () -> SchedulesCase.run(client));
       Talk.report("table", () -> KeyCases.table(new SynodClient(urls)));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");
@@ -44,6 +45,7 @@ public final class Main {
       Talk.report("wrong-port", () -> ConnectionCases.wrongPort(urls));
       Talk.report("broken-stream", () -> ConnectionCases.brokenStream(stub));
       Talk.report("large-frame", () -> ConnectionCases.largeFrame(stub));
+      Talk.report("lost-response", () -> SchedulesCase.lostResponse(stub));
     }
     // Do not wait for OkHttp's idle threads.
     System.exit(0);

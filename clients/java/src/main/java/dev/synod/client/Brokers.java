@@ -218,6 +218,8 @@ final class Brokers implements Interceptor {
     return HARMLESS_TWICE.contains(request.method())
         // A second erasure of the same keys removes what the first one would.
         || (request.method().equals("POST") && request.url().encodedPath().endsWith("/erase"))
+        // Brokers remember how a schedule has ended.
+        || (request.method().equals("DELETE") && request.url().encodedPath().matches("/v1/topics/[^/]+/schedules/[^/]+"))
         || request.header("Idempotency-Key") != null
         || request.header("Producer-Id") != null;
   }

@@ -104,6 +104,13 @@ public final class NewRecord {
     return with("topic", GSON.toJsonTree(topic));
   }
 
+  /** The body of a request that schedules this record. */
+  ByteString scheduled(Timing timing) {
+    JsonObject changed = head.deepCopy();
+    timing.members.asMap().forEach(changed::add);
+    return encoded(new NewRecord(changed, value).written());
+  }
+
   private NewRecord with(String name, JsonElement member) {
     JsonObject changed = head.deepCopy();
     changed.add(name, member);
@@ -111,10 +118,13 @@ public final class NewRecord {
   }
 
   static ByteString batchOf(List<NewRecord> records) {
-    String batch = records.stream().map(NewRecord::written).collect(Collectors.joining(",", "{\"records\":[", "]}"));
+    return encoded(records.stream().map(NewRecord::written).collect(Collectors.joining(",", "{\"records\":[", "]}")));
+  }
+
+  private static ByteString encoded(String json) {
     try {
       // getBytes would replace a lone surrogate with a question mark.
-      return ByteString.of(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(batch)));
+      return ByteString.of(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(json)));
     } catch (CharacterCodingException cause) {
       throw new IllegalArgumentException("A lone surrogate is not text: produce it as bytes.", cause);
     }

@@ -128,6 +128,19 @@ public final class SynodClient implements AutoCloseable {
     return store(topic, records.size(), request, options, this::postBatch);
   }
 
+  /**
+   * Appends the record exactly once when it is due, and returns once a majority has its schedule on disk. The result has the
+   * schedule's random name, for {@link Schedules#cancel}. Its retries schedule nothing twice.
+   */
+  public Schedules.Stored produceLater(String topic, NewRecord record, Timing timing) {
+    return schedules(topic).put(UUID.randomUUID().toString(), record, timing);
+  }
+
+  /** Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. */
+  public Schedules schedules(String topic) {
+    return new Schedules(calls, topic);
+  }
+
   /** Applies all of the transaction or nothing. Throws {@code delivery-lost} if this worker no longer holds one of its inputs. */
   public List<Receipt> transact(Transaction transaction) {
     return transaction.run(this::postBatch);
