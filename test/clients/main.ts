@@ -101,7 +101,7 @@ async function step(
 }
 
 const runScriptCases: Suite = async (program, folder, onCase) => {
-  const cluster = await ConformanceCluster.start(folder)
+  const cluster = await ConformanceCluster.start(folder, { '--webhooks-allow': 'loopback' })
   const stub = await startStubBroker()
   try {
     const command = ['sh', program, cluster.urls.join(','), stub.url] as const

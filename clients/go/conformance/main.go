@@ -41,6 +41,7 @@ func main() {
 	report("keys", func() { keys(ctx, client) })
 	report("traces", func() { traces(ctx, client) })
 	report("schedules", func() { schedules(ctx, client) })
+	report("generated", func() { generatedAPI(ctx, client, os.Args[2]) })
 	report("table", func() { table(ctx, must(synod.New(urls))) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})

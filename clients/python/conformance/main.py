@@ -7,6 +7,7 @@ from binary_keys import binary_keys
 from breaks import resume
 from connections import broken_stream, large_frame, wrong_port
 from errors import conflict, not_found, too_large, unavailable
+from generated_api import generated
 from hard_json import hard_json
 from keys import keys, table
 from pipeline import batches, ingest, odd_text, page_wait
@@ -32,6 +33,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("keys", lambda: keys(client))
         await report("traces", lambda: traces(client))
         await report("schedules", lambda: schedules(client))
+        await report("generated", lambda: generated(client, urls[0], stub_url))
         await report("table", lambda: table(urls))
         await report("resume", lambda: resume(client))
         await ask("start-all")

@@ -3,6 +3,7 @@ import { binaryKeys } from './binary-keys.ts'
 import { breakCases } from './breaks.ts'
 import { connectionCases } from './connections.ts'
 import { errorCases } from './errors.ts'
+import { generated } from './generated.ts'
 import { hardJson } from './hard-json.ts'
 import { keys, table } from './keys.ts'
 import { pipelineCases } from './pipeline.ts'
@@ -12,6 +13,7 @@ import { ask, hangUp, report } from './talk.ts'
 import { traces } from './traces.ts'
 
 const urls = (process.argv[2] ?? '').split(',')
+const stubUrl = process.argv[3] ?? ''
 const shared = { urls }
 for (const [name, run] of recordCases(shared)) await report(name, run)
 await report('hard-json', () => hardJson(urls))
@@ -19,11 +21,12 @@ await report('binary-keys', () => binaryKeys(urls))
 await report('keys', () => keys(urls))
 await report('traces', () => traces(urls))
 await report('schedules', () => schedules(urls))
+await report('generated', () => generated(urls, stubUrl))
 await report('table', () => table(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)
 for (const [name, run] of pipelineCases(shared)) await report(name, run)
-for (const [name, run] of connectionCases(urls, process.argv[3] ?? '')) await report(name, run)
-await report('lost-response', () => lostResponse(process.argv[3] ?? ''))
+for (const [name, run] of connectionCases(urls, stubUrl)) await report(name, run)
+await report('lost-response', () => lostResponse(stubUrl))
 hangUp()

@@ -11,6 +11,7 @@ export const CASES = [
   'keys',
   'traces',
   'schedules',
+  'generated',
   'table',
   'resume',
   'not-found',

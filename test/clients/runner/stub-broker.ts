@@ -12,6 +12,7 @@ export async function startStubBroker(): Promise<{ readonly url: string; stop():
   const seen = new Set<string>()
   const server = createServer((request, response) => {
     const topic = request.url?.split('/')[3]
+    if (request.url === '/hook') return void response.writeHead(204).end()
     if (topic === 'lossy') return void answerOnlyRepeats(request, response, seen)
     const line = JSON.stringify(RECORD)
     response.writeHead(200, { 'content-type': 'application/x-ndjson' })

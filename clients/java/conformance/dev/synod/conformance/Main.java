@@ -31,6 +31,7 @@ public final class Main {
       Talk.report("keys", () -> KeyCases.keys(client));
       Talk.report("traces", () -> TracesCase.run(client));
       Talk.report("schedules", () -> SchedulesCase.run(client));
+      Talk.report("generated", () -> GeneratedCase.run(client, arguments[1]));
       Talk.report("table", () -> KeyCases.table(new SynodClient(urls)));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");
