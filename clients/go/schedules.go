@@ -27,7 +27,7 @@ type timingFields struct {
 
 // After counts from the moment when the cluster stores the schedule.
 func After(delay time.Duration) Timing {
-	return Timing{timingFields{Delay: fmt.Sprintf("%dms", max(0, (delay + time.Millisecond - 1).Milliseconds()))}}
+	return Timing{timingFields{Delay: fmt.Sprintf("%dms", max(0, (delay+time.Millisecond-1).Milliseconds()))}}
 }
 
 // At names the time. One in the past means now.

@@ -83,6 +83,7 @@ func (e BrokerState) Valid() bool {
 // Defines values for ErrorCode.
 const (
 	ErrorCodeBatchTooLarge          ErrorCode = "batch-too-large"
+	ErrorCodeClocksDisagree         ErrorCode = "clocks-disagree"
 	ErrorCodeDeliveryLost           ErrorCode = "delivery-lost"
 	ErrorCodeDiskFull               ErrorCode = "disk-full"
 	ErrorCodeDraining               ErrorCode = "draining"
@@ -94,6 +95,7 @@ const (
 	ErrorCodeIdempotencyKeyReused   ErrorCode = "idempotency-key-reused"
 	ErrorCodeInternal               ErrorCode = "internal"
 	ErrorCodeInvalidConfig          ErrorCode = "invalid-config"
+	ErrorCodeInvalidCopy            ErrorCode = "invalid-copy"
 	ErrorCodeInvalidCursor          ErrorCode = "invalid-cursor"
 	ErrorCodeInvalidDelivery        ErrorCode = "invalid-delivery"
 	ErrorCodeInvalidField           ErrorCode = "invalid-field"
@@ -134,18 +136,22 @@ const (
 	ErrorCodeReplicaBehind          ErrorCode = "replica-behind"
 	ErrorCodeReplicaDamaged         ErrorCode = "replica-damaged"
 	ErrorCodeRequestTimeout         ErrorCode = "request-timeout"
+	ErrorCodeScheduleNotFound       ErrorCode = "schedule-not-found"
 	ErrorCodeSearchTooLong          ErrorCode = "search-too-long"
 	ErrorCodeSequenceGap            ErrorCode = "sequence-gap"
 	ErrorCodeTokenExpired           ErrorCode = "token-expired"
 	ErrorCodeTooManyGroups          ErrorCode = "too-many-groups"
 	ErrorCodeTooManyMembers         ErrorCode = "too-many-members"
 	ErrorCodeTooManyPartitions      ErrorCode = "too-many-partitions"
+	ErrorCodeTooManySchedules       ErrorCode = "too-many-schedules"
 	ErrorCodeTooManyTransactions    ErrorCode = "too-many-transactions"
 	ErrorCodeTopicClosed            ErrorCode = "topic-closed"
 	ErrorCodeTopicConfigDiffers     ErrorCode = "topic-config-differs"
 	ErrorCodeTopicDeleted           ErrorCode = "topic-deleted"
 	ErrorCodeTopicFull              ErrorCode = "topic-full"
 	ErrorCodeTopicNotFound          ErrorCode = "topic-not-found"
+	ErrorCodeTopicNotRestoring      ErrorCode = "topic-not-restoring"
+	ErrorCodeTopicReadOnly          ErrorCode = "topic-read-only"
 	ErrorCodeTransactionBusy        ErrorCode = "transaction-busy"
 	ErrorCodeTransactionEnded       ErrorCode = "transaction-ended"
 	ErrorCodeTransactionsDisabled   ErrorCode = "transactions-disabled"
@@ -162,6 +168,8 @@ const (
 func (e ErrorCode) Valid() bool {
 	switch e {
 	case ErrorCodeBatchTooLarge:
+		return true
+	case ErrorCodeClocksDisagree:
 		return true
 	case ErrorCodeDeliveryLost:
 		return true
@@ -184,6 +192,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeInternal:
 		return true
 	case ErrorCodeInvalidConfig:
+		return true
+	case ErrorCodeInvalidCopy:
 		return true
 	case ErrorCodeInvalidCursor:
 		return true
@@ -265,6 +275,8 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeRequestTimeout:
 		return true
+	case ErrorCodeScheduleNotFound:
+		return true
 	case ErrorCodeSearchTooLong:
 		return true
 	case ErrorCodeSequenceGap:
@@ -277,6 +289,8 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeTooManyPartitions:
 		return true
+	case ErrorCodeTooManySchedules:
+		return true
 	case ErrorCodeTooManyTransactions:
 		return true
 	case ErrorCodeTopicClosed:
@@ -288,6 +302,10 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeTopicFull:
 		return true
 	case ErrorCodeTopicNotFound:
+		return true
+	case ErrorCodeTopicNotRestoring:
+		return true
+	case ErrorCodeTopicReadOnly:
 		return true
 	case ErrorCodeTransactionBusy:
 		return true
@@ -911,6 +929,24 @@ func (e RuleOutcomeKind) Valid() bool {
 	case ValueDiffers:
 		return true
 	case WrongType:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ScheduleCancellationOutcome.
+const (
+	ScheduleCancellationOutcomeCancelled ScheduleCancellationOutcome = "cancelled"
+	ScheduleCancellationOutcomeTooLate   ScheduleCancellationOutcome = "too-late"
+)
+
+// Valid indicates whether the value is a known member of the ScheduleCancellationOutcome enum.
+func (e ScheduleCancellationOutcome) Valid() bool {
+	switch e {
+	case ScheduleCancellationOutcomeCancelled:
+		return true
+	case ScheduleCancellationOutcomeTooLate:
 		return true
 	default:
 		return false
@@ -1859,6 +1895,24 @@ func (e PutValueParamsIfNoneMatch) Valid() bool {
 	}
 }
 
+// Defines values for ProduceLinesParamsAcks.
+const (
+	ProduceLinesParamsAcksAll      ProduceLinesParamsAcks = "all"
+	ProduceLinesParamsAcksMajority ProduceLinesParamsAcks = "majority"
+)
+
+// Valid indicates whether the value is a known member of the ProduceLinesParamsAcks enum.
+func (e ProduceLinesParamsAcks) Valid() bool {
+	switch e {
+	case ProduceLinesParamsAcksAll:
+		return true
+	case ProduceLinesParamsAcksMajority:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetOffsetsParamsLinearizable.
 const (
 	GetOffsetsParamsLinearizableFalse GetOffsetsParamsLinearizable = "false"
@@ -2391,6 +2445,30 @@ type ClusterHealth struct {
 	Items  []BrokerHealth `json:"items"`
 }
 
+// CopyBounds defines model for CopyBounds.
+type CopyBounds struct {
+	// End The high watermark.
+	End int64 `json:"end"`
+
+	// LogStart The first offset that can be read.
+	LogStart int64 `json:"logStart"`
+
+	// Rewrite Grows whenever compaction or an erasure may have removed records. Copies from before that may have records that are gone.
+	Rewrite int64 `json:"rewrite"`
+}
+
+// CopyReceipt defines model for CopyReceipt.
+type CopyReceipt struct {
+	// IsCut A record has reached `before`. Send no further segments.
+	IsCut bool `json:"isCut"`
+
+	// NextOffset The end of the partition.
+	NextOffset int64 `json:"nextOffset"`
+
+	// RecordCount The records of the body that the partition has now, including those that it already had.
+	RecordCount int64 `json:"recordCount"`
+}
+
 // CreatedKey defines model for CreatedKey.
 type CreatedKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
@@ -2544,6 +2622,47 @@ type GroupConfigChange struct {
 
 // GroupConfigChangeOrder `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 type GroupConfigChangeOrder string
+
+// GroupCopy defines model for GroupCopy.
+type GroupCopy struct {
+	// Config Omitted settings keep their values, or get their defaults in a new group.
+	Config *GroupConfigChange `json:"config,omitempty"`
+
+	// CreatedByKafka A Kafka consumer has created the group.
+	CreatedByKafka *bool `json:"createdByKafka,omitempty"`
+
+	// Mode `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
+	Mode GroupMode `json:"mode"`
+
+	// Name The name in the source. A restore takes the one in its path.
+	Name *string `json:"name,omitempty"`
+
+	// Paused Whether the group is paused.
+	Paused *bool `json:"paused,omitempty"`
+
+	// Positions Where the group continues. Other partitions begin at offset 0.
+	Positions []struct {
+		// NextOffset The offset at which the group continues.
+		NextOffset int64 `json:"nextOffset"`
+
+		// Partition The partition number, starting at 0.
+		Partition int64 `json:"partition"`
+	} `json:"positions"`
+
+	// Progress Opaque: the unfinished and parked records below the positions, their attempts, and the metadata of Kafka’s offsets.
+	Progress *string `json:"progress,omitempty"`
+
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
+}
+
+// GroupCopyList defines model for GroupCopyList.
+type GroupCopyList struct {
+	Items []GroupCopy `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
 
 // GroupError defines model for GroupError.
 type GroupError struct {
@@ -3182,6 +3301,53 @@ type KeyChange struct {
 	Name *string `json:"name,omitempty"`
 }
 
+// KeyCopies defines model for KeyCopies.
+type KeyCopies struct {
+	// Items The keys.
+	Items []KeyCopy `json:"items"`
+}
+
+// KeyCopy defines model for KeyCopy.
+type KeyCopy struct {
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Hash The SHA-256 of the secret. Only `anonymous` has none.
+	Hash *string `json:"hash,omitempty"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+
+	// Scram The verifiers for Kafka’s clients. Their holder can pose as a broker towards this key’s clients.
+	Scram *struct {
+		// Sha256 For SCRAM-SHA-256.
+		Sha256 string `json:"sha256"`
+
+		// Sha512 For SCRAM-SHA-512.
+		Sha512 string `json:"sha512"`
+	} `json:"scram,omitempty"`
+}
+
+// KeyCopyList defines model for KeyCopyList.
+type KeyCopyList struct {
+	Items []KeyCopy `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
 // KeyDetails defines model for KeyDetails.
 type KeyDetails struct {
 	// CreatedAt When the key was created.
@@ -3354,6 +3520,15 @@ type LimitsChange struct {
 
 	// Streams Open WebSockets, streams and ingests, at each broker.
 	Streams *int64 `json:"streams,omitempty"`
+}
+
+// LinesReceipt defines model for LinesReceipt.
+type LinesReceipt struct {
+	// SplitLines The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
+	SplitLines int `json:"splitLines"`
+
+	// Stored The number of records.
+	Stored int `json:"stored"`
 }
 
 // Offsets defines model for Offsets.
@@ -3878,6 +4053,18 @@ type Replicas struct {
 	Brokers []string `json:"brokers"`
 }
 
+// RestoredKeys defines model for RestoredKeys.
+type RestoredKeys struct {
+	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
+	BrokersBehind []string `json:"brokersBehind"`
+
+	// Existing The ids that the cluster already had. These keys are unchanged.
+	Existing []string `json:"existing"`
+
+	// Restored The ids of the keys that work again from now on.
+	Restored []string `json:"restored"`
+}
+
 // RuleOutcome defines model for RuleOutcome.
 type RuleOutcome struct {
 	// Claim The claim that the rule looks at.
@@ -3903,6 +4090,149 @@ type RunningRecord struct {
 
 	// RunningMs The time since the record was leased.
 	RunningMs int64 `json:"runningMs"`
+}
+
+// Schedule Only a caller that may read the topic gets the fields of the record.
+type Schedule struct {
+	// At When the record is due next.
+	At time.Time `json:"at"`
+
+	// Base64 Instead of `value`: any bytes, in base64.
+	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+	ContentType *string `json:"contentType,omitempty"`
+
+	// Cron Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`.
+	Cron *string `json:"cron,omitempty"`
+
+	// Encoded Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it.
+	Encoded *string `json:"encoded,omitempty"`
+
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
+
+	// HeadersBase64 More headers, with values of any bytes in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// Key Records with the same key stay in one partition, in order.
+	Key *string `json:"key,omitempty"`
+
+	// KeyBase64 Instead of `key`: any bytes, in base64.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Name The name of a schedule.
+	Name string `json:"name"`
+
+	// Partition The partition number, starting at 0.
+	Partition *int64 `json:"partition,omitempty"`
+
+	// Text Instead of `value`: a string.
+	Text *string `json:"text,omitempty"`
+
+	// TimeZone The IANA time zone of `cron`. The default is UTC.
+	TimeZone *string `json:"timeZone,omitempty"`
+
+	// Timestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	Timestamp *time.Time `json:"timestamp,omitempty"`
+
+	// Value Any JSON; kept byte for byte.
+	Value interface{} `json:"value,omitempty"`
+}
+
+// ScheduleCancellation defines model for ScheduleCancellation.
+type ScheduleCancellation struct {
+	// At When the record is due.
+	At time.Time `json:"at"`
+
+	// Outcome `too-late`: the record has been appended.
+	Outcome ScheduleCancellationOutcome `json:"outcome"`
+
+	// Schedule The name of a schedule.
+	Schedule string `json:"schedule"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
+// ScheduleCancellationOutcome `too-late`: the record has been appended.
+type ScheduleCancellationOutcome string
+
+// ScheduleInput A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn.
+type ScheduleInput struct {
+	// At Append the record at this time, within 10 years. A time in the past means now.
+	At *time.Time `json:"at,omitempty"`
+
+	// Base64 Instead of `value`: any bytes, in base64.
+	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+	ContentType *string `json:"contentType,omitempty"`
+
+	// Cron Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`.
+	Cron *string `json:"cron,omitempty"`
+
+	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+	Delay *string `json:"delay,omitempty"`
+
+	// Encoded Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it.
+	Encoded *string `json:"encoded,omitempty"`
+
+	// Headers Names keep their case. Only a Kafka producer can store a null value; a produce over HTTP leaves that header out.
+	Headers *map[string]*string `json:"headers,omitempty"`
+
+	// HeadersBase64 More headers, with values of any bytes in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// Key Records with the same key stay in one partition, in order.
+	Key *string `json:"key,omitempty"`
+
+	// KeyBase64 Instead of `key`: any bytes, in base64.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Partition The partition number, starting at 0.
+	Partition *int64 `json:"partition,omitempty"`
+
+	// Text Instead of `value`: a string.
+	Text *string `json:"text,omitempty"`
+
+	// TimeZone The IANA time zone of `cron`. The default is UTC.
+	TimeZone *string `json:"timeZone,omitempty"`
+
+	// Timestamp The producer’s timestamp. Readers see it, but the broker does not use it.
+	Timestamp *time.Time `json:"timestamp,omitempty"`
+
+	// Value Any JSON; kept byte for byte.
+	Value interface{} `json:"value,omitempty"`
+}
+
+// ScheduleList defines model for ScheduleList.
+type ScheduleList struct {
+	Items []Schedule `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+
+	// Problem Why schedules that are due are still waiting.
+	Problem *string `json:"problem,omitempty"`
+
+	// Total The number of schedules that the topic has.
+	Total int64 `json:"total"`
+}
+
+// ScheduleReceipt defines model for ScheduleReceipt.
+type ScheduleReceipt struct {
+	// At When the record is due.
+	At time.Time `json:"at"`
+
+	// Duplicate An earlier attempt was already stored.
+	Duplicate bool `json:"duplicate"`
+
+	// Schedule The name of a schedule.
+	Schedule string `json:"schedule"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
 }
 
 // Selection Selects records. Without keys and prefixes, only the filter decides.
@@ -4175,6 +4505,9 @@ type TopicConfig struct {
 	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull TopicConfigOnFull `json:"onFull"`
 
+	// Origin What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none.
+	Origin *string `json:"origin"`
+
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner TopicConfigPartitioner `json:"partitioner"`
 
@@ -4246,6 +4579,9 @@ type TopicConfigChange struct {
 
 	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull *TopicConfigChangeOnFull `json:"onFull,omitempty"`
+
+	// Origin What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one. null: none.
+	Origin *string `json:"origin,omitempty"`
 
 	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
 	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
@@ -4560,6 +4896,107 @@ type Unparked struct {
 	Replayed int64 `json:"replayed"`
 }
 
+// Webhook The fields from `selection` on are omitted if its group is unavailable.
+type Webhook struct {
+	Config *GroupConfig `json:"config,omitempty"`
+
+	// CreatedAt When it was created.
+	CreatedAt time.Time `json:"createdAt"`
+
+	// Failure Why most of its unfinished records have failed.
+	Failure *string `json:"failure,omitempty"`
+
+	// FormerSecretsUntil Present while former secrets also sign.
+	FormerSecretsUntil *time.Time `json:"formerSecretsUntil,omitempty"`
+
+	// Group Its consumer group. Pause, resume, seek and replay work through that.
+	Group string `json:"group"`
+
+	// HeaderNames The names of its own headers.
+	HeaderNames []string `json:"headerNames"`
+
+	// Lag Retained records that are neither acknowledged nor parked. With compaction or a selection, a high value is an upper bound.
+	Lag *int64 `json:"lag,omitempty"`
+
+	// Name The name of a webhook.
+	Name string `json:"name"`
+
+	// Owner The principal that has last put it.
+	Owner string `json:"owner"`
+
+	// Parked Records that have used up their attempts, or that were parked on purpose.
+	Parked *int64 `json:"parked,omitempty"`
+
+	// Paused A paused group delivers no records. Workers can still settle the ones they have.
+	Paused *bool `json:"paused,omitempty"`
+
+	// Secret Present only once: when the webhook is created, and after a rotation.
+	Secret *string `json:"secret,omitempty"`
+
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+
+	// Url Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`.
+	Url     string       `json:"url"`
+	Verdict GroupVerdict `json:"verdict"`
+}
+
+// WebhookList defines model for WebhookList.
+type WebhookList struct {
+	Items []Webhook `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
+// WebhookRotation defines model for WebhookRotation.
+type WebhookRotation struct {
+	// GraceMs How long the former secrets also sign. Default: 24 hours. Use 0 after a leak.
+	GraceMs *int64 `json:"graceMs,omitempty"`
+
+	// Secret Default: a random one.
+	Secret *string `json:"secret,omitempty"`
+}
+
+// WebhookSpec defines model for WebhookSpec.
+type WebhookSpec struct {
+	// Config Omitted settings keep their values, or get their defaults in a new group.
+	Config *GroupConfigChange `json:"config,omitempty"`
+
+	// From Where a new webhook starts: `latest` (the default), `earliest`, or any other start position of a read.
+	From *string `json:"from,omitempty"`
+
+	// Headers Sent with every request, such as `Authorization`. Their values are never returned. Default: none.
+	Headers *map[string]string `json:"headers,omitempty"`
+
+	// Secret Default: a random one, or the one that the webhook has.
+	Secret *string `json:"secret,omitempty"`
+
+	// Selection Selects records. Without keys and prefixes, only the filter decides.
+	Selection *Selection `json:"selection,omitempty"`
+
+	// Url Where the records are sent. A public address needs HTTPS, and any other must be in `webhooks.allow`.
+	Url string `json:"url"`
+}
+
+// WebhookTest defines model for WebhookTest.
+type WebhookTest struct {
+	// Delivered The receiver has responded with a status of 2xx.
+	Delivered bool `json:"delivered"`
+
+	// DurationMs How long the request took.
+	DurationMs int64 `json:"durationMs"`
+
+	// Reason Why the request counts as failed.
+	Reason *string `json:"reason,omitempty"`
+
+	// Status The status of the response. Omitted if there was none.
+	Status *int64 `json:"status,omitempty"`
+}
+
 // AcksQuery `all` waits for every in-sync replica, in addition to a majority.
 type AcksQuery string
 
@@ -4686,6 +5123,9 @@ type RedirectQuery string
 // ReleasedQuery An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
 type ReleasedQuery = string
 
+// SchedulePath The name of a schedule.
+type SchedulePath = string
+
 // SortQuery `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
 type SortQuery string
 
@@ -4700,6 +5140,9 @@ type TopicPath = string
 
 // WaitQuery How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
 type WaitQuery = string
+
+// WebhookPath The name of a webhook.
+type WebhookPath = string
 
 // RemoveBrokerParams defines parameters for RemoveBroker.
 type RemoveBrokerParams struct {
@@ -4720,6 +5163,12 @@ type FollowClusterParams struct {
 
 	// LastEventId The last id received. Overrides `after`.
 	LastEventId *string `json:"last-event-id,omitempty"`
+}
+
+// ListKeyCopiesParams defines parameters for ListKeyCopies.
+type ListKeyCopiesParams struct {
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
 // ListGroupsParams defines parameters for ListGroups.
@@ -4874,6 +5323,12 @@ type ProduceBatchParamsAcks string
 
 // ProduceBatchParamsRedirect defines parameters for ProduceBatch.
 type ProduceBatchParamsRedirect string
+
+// ListGroupCopiesParams defines parameters for ListGroupCopies.
+type ListGroupCopiesParams struct {
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+}
 
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
@@ -5280,6 +5735,42 @@ type PutValueParamsRedirect string
 // PutValueParamsIfNoneMatch defines parameters for PutValue.
 type PutValueParamsIfNoneMatch string
 
+// ProduceLinesParams defines parameters for ProduceLines.
+type ProduceLinesParams struct {
+	// Key A JSON pointer to the key in each line, such as `/host`. A line without that field has no key.
+	Key *string `form:"key,omitempty" json:"key,omitempty"`
+
+	// Partition The target partition. By default it is chosen by key, or round-robin.
+	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
+	Acks *ProduceLinesParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
+
+	// IdempotencyKey Makes retries of this request safe for 10 minutes.
+	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+}
+
+// ProduceLinesParamsAcks defines parameters for ProduceLines.
+type ProduceLinesParamsAcks string
+
+// ReadCopyParams defines parameters for ReadCopy.
+type ReadCopyParams struct {
+	// From The first offset. Default: the start of the log.
+	From *int64 `form:"from,omitempty" json:"from,omitempty"`
+
+	// Until The end (exclusive). Default: the high watermark.
+	Until *int64 `form:"until,omitempty" json:"until,omitempty"`
+}
+
+// AppendCopyParams defines parameters for AppendCopy.
+type AppendCopyParams struct {
+	// Start The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.
+	Start *int64 `form:"start,omitempty" json:"start,omitempty"`
+
+	// Before The restore ends at the first record that was appended at or after this time.
+	Before *time.Time `form:"before,omitempty" json:"before,omitempty"`
+}
+
 // GetOffsetsParams defines parameters for GetOffsets.
 type GetOffsetsParams struct {
 	// At The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`.
@@ -5444,6 +5935,12 @@ type ProduceRecordParams struct {
 	// Partition The target partition. By default it is chosen by key, or round-robin.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
+	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
+
+	// At Append the record at this time, within 10 years. A time in the past means now.
+	At *time.Time `form:"at,omitempty" json:"at,omitempty"`
+
 	// Acks `all` waits for every in-sync replica, in addition to a majority.
 	Acks *ProduceRecordParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
 
@@ -5480,6 +5977,24 @@ type ProduceRecordParamsAcks string
 
 // ProduceRecordParamsRedirect defines parameters for ProduceRecord.
 type ProduceRecordParamsRedirect string
+
+// ListSchedulesParams defines parameters for ListSchedules.
+type ListSchedulesParams struct {
+	// Limit The maximum number of items.
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Encoded `true` gives each record as `encoded`, for an exact copy. It needs the right to read.
+	Encoded *bool `form:"encoded,omitempty" json:"encoded,omitempty"`
+}
+
+// PutScheduleParams defines parameters for PutSchedule.
+type PutScheduleParams struct {
+	// IdempotencyKey Makes retries of this request safe until 10 minutes after the schedule has ended.
+	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+}
 
 // StreamTopicParams defines parameters for StreamTopic.
 type StreamTopicParams struct {
@@ -5523,10 +6038,28 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// ListTopicWebhooksParams defines parameters for ListTopicWebhooks.
+type ListTopicWebhooksParams struct {
+	// Limit The maximum number of items.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+}
+
 // RunTransactionParams defines parameters for RunTransaction.
 type RunTransactionParams struct {
 	// IdempotencyKey Makes retries of this request by this caller safe for 10 minutes.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
+}
+
+// ListWebhooksParams defines parameters for ListWebhooks.
+type ListWebhooksParams struct {
+	// Limit The maximum number of items.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
 // AlterClusterApplicationMergePatchPlusJSONRequestBody defines body for AlterCluster for application/merge-patch+json ContentType.
@@ -5534,6 +6067,9 @@ type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
 
 // RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
 type RecoverClusterJSONRequestBody = RecoveryRequest
+
+// RestoreKeysJSONRequestBody defines body for RestoreKeys for application/json ContentType.
+type RestoreKeysJSONRequestBody = KeyCopies
 
 // PutIssuerJSONRequestBody defines body for PutIssuer for application/json ContentType.
 type PutIssuerJSONRequestBody = IssuerSpec
@@ -5558,6 +6094,9 @@ type CreateTopicJSONRequestBody = TopicSpec
 
 // ProduceBatchJSONRequestBody defines body for ProduceBatch for application/json ContentType.
 type ProduceBatchJSONRequestBody = Batch
+
+// RestoreGroupJSONRequestBody defines body for RestoreGroup for application/json ContentType.
+type RestoreGroupJSONRequestBody = GroupCopy
 
 // EraseRecordsJSONRequestBody defines body for EraseRecords for application/json ContentType.
 type EraseRecordsJSONRequestBody = Erasure
@@ -5588,6 +6127,15 @@ type MoveReplicasJSONRequestBody = Replicas
 
 // TrimPartitionJSONRequestBody defines body for TrimPartition for application/json ContentType.
 type TrimPartitionJSONRequestBody = Trim
+
+// PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
+type PutScheduleJSONRequestBody = ScheduleInput
+
+// PutWebhookJSONRequestBody defines body for PutWebhook for application/json ContentType.
+type PutWebhookJSONRequestBody = WebhookSpec
+
+// RotateWebhookSecretJSONRequestBody defines body for RotateWebhookSecret for application/json ContentType.
+type RotateWebhookSecretJSONRequestBody = WebhookRotation
 
 // RunTransactionJSONRequestBody defines body for RunTransaction for application/json ContentType.
 type RunTransactionJSONRequestBody = Transaction
@@ -6041,6 +6589,31 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListKeyCopies Read the keys with their hashes, for a backup
+	//
+	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+	//
+	// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
+	ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestoreKeysWithBody Restore keys, so that their secrets work again
+	//
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+	RestoreKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestoreKeys Restore keys, so that their secrets work again
+	//
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+	RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListGroups List the consumer groups of all topics
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
@@ -6297,6 +6870,31 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatch(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListGroupCopies Read the consumer groups of a topic, for a backup
+	//
+	// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
+	ListGroupCopies(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestoreGroupWithBody Restore a consumer group
+	//
+	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+	RestoreGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RestoreGroup Restore a consumer group
+	//
+	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+	RestoreGroup(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// EraseRecordsWithBody Erase the records of some keys from all disks
 	//
 	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
@@ -6546,6 +7144,38 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
 	PutValueWithBody(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ProduceLinesWithBody Append plain lines, as log shippers send them
+	//
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+	ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReadCopy Read records in their stored form, for a backup
+	//
+	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
+	ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AppendCopyWithBody Restore records with their offsets and times
+	//
+	// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
+	AppendCopyWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetCopyBounds Show which offsets a backup of a partition must cover
+	//
+	// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
+	GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
 	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
@@ -6644,12 +7274,58 @@ type ClientInterface interface {
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListSchedules List the schedules of a topic by due time
+	//
+	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
+	ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CancelSchedule Cancel a schedule
+	//
+	// After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/schedules/{schedule} (the `CancelSchedule` operationId).
+	CancelSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetSchedule Show a schedule
+	//
+	// A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
+	GetSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutScheduleWithBody Create or replace a named schedule
+	//
+	// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+	PutScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutSchedule Create or replace a named schedule
+	//
+	// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+	PutSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunSchedule Make a schedule due now
+	//
+	// Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Corresponds with POST /v1/topics/{topic}/schedules/{schedule}/run (the `RunSchedule` operationId).
+	RunSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StreamTopic Read records as they arrive, one JSON object per line
 	//
@@ -6657,6 +7333,70 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListTopicWebhooks List the webhooks of a topic
+	//
+	// Sorted by name. Needs `manage:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
+	ListTopicWebhooks(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DeleteWebhook Delete a webhook and its consumer group
+	//
+	// Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/webhooks/{webhook} (the `DeleteWebhook` operationId).
+	DeleteWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetWebhook Show a webhook and its state
+	//
+	// `verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/webhooks/{webhook} (the `GetWebhook` operationId).
+	GetWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutWebhookWithBody Create or replace a webhook
+	//
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+	PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutWebhook Create or replace a webhook
+	//
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+	PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RotateWebhookSecretWithBody Give a webhook a new secret
+	//
+	// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+	RotateWebhookSecretWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RotateWebhookSecret Give a webhook a new secret
+	//
+	// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+	RotateWebhookSecret(ctx context.Context, topic TopicPath, webhook WebhookPath, body RotateWebhookSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// TestWebhook Send a test request to the receiver of a webhook
+	//
+	// The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
+	TestWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RunTransactionWithBody Append to several topics and acknowledge their input, all or nothing
 	//
@@ -6675,6 +7415,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 	RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListWebhooks List the webhooks of all topics
+	//
+	// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+	//
+	// Corresponds with GET /v1/webhooks (the `ListWebhooks` operationId).
+	ListWebhooks(ctx context.Context, params *ListWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// WhoAmI Show the caller, its grants and its limits
 	//
@@ -7063,6 +7810,61 @@ func (c *Client) RecoverCluster(ctx context.Context, body RecoverClusterJSONRequ
 // Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFinishUpgradeRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListKeyCopies Read the keys with their hashes, for a backup
+//
+// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+//
+// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
+func (c *Client) ListKeyCopies(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListKeyCopiesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestoreKeysWithBody Restore keys, so that their secrets work again
+//
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+func (c *Client) RestoreKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreKeysRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestoreKeys Restore keys, so that their secrets work again
+//
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+func (c *Client) RestoreKeys(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreKeysRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -7649,6 +8451,61 @@ func (c *Client) ProduceBatch(ctx context.Context, topic TopicPath, params *Prod
 	return c.Client.Do(req)
 }
 
+// ListGroupCopies Read the consumer groups of a topic, for a backup
+//
+// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
+func (c *Client) ListGroupCopies(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListGroupCopiesRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestoreGroupWithBody Restore a consumer group
+//
+// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+func (c *Client) RestoreGroupWithBody(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreGroupRequestWithBody(c.Server, topic, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RestoreGroup Restore a consumer group
+//
+// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+func (c *Client) RestoreGroup(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRestoreGroupRequest(c.Server, topic, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // EraseRecordsWithBody Erase the records of some keys from all disks
 //
 // Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
@@ -8208,6 +9065,78 @@ func (c *Client) PutValueWithBody(ctx context.Context, topic TopicPath, key KeyP
 	return c.Client.Do(req)
 }
 
+// ProduceLinesWithBody Append plain lines, as log shippers send them
+//
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+func (c *Client) ProduceLinesWithBody(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewProduceLinesRequestWithBody(c.Server, topic, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReadCopy Read records in their stored form, for a backup
+//
+// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
+func (c *Client) ReadCopy(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReadCopyRequest(c.Server, topic, partition, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AppendCopyWithBody Restore records with their offsets and times
+//
+// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
+func (c *Client) AppendCopyWithBody(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAppendCopyRequestWithBody(c.Server, topic, partition, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetCopyBounds Show which offsets a backup of a partition must cover
+//
+// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
+func (c *Client) GetCopyBounds(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetCopyBoundsRequest(c.Server, topic, partition)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // MoveLeaderWithBody Transfer the leadership of a partition
 //
 // Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
@@ -8426,13 +9355,119 @@ func (c *Client) ReadTopic(ctx context.Context, topic TopicPath, params *ReadTop
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewProduceRecordRequestWithBody(c.Server, topic, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListSchedules List the schedules of a topic by due time
+//
+// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
+func (c *Client) ListSchedules(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListSchedulesRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CancelSchedule Cancel a schedule
+//
+// After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Corresponds with DELETE /v1/topics/{topic}/schedules/{schedule} (the `CancelSchedule` operationId).
+func (c *Client) CancelSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCancelScheduleRequest(c.Server, topic, schedule)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetSchedule Show a schedule
+//
+// A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
+func (c *Client) GetSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetScheduleRequest(c.Server, topic, schedule)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutScheduleWithBody Create or replace a named schedule
+//
+// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+func (c *Client) PutScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutScheduleRequestWithBody(c.Server, topic, schedule, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutSchedule Create or replace a named schedule
+//
+// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+func (c *Client) PutSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutScheduleRequest(c.Server, topic, schedule, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunSchedule Make a schedule due now
+//
+// Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Corresponds with POST /v1/topics/{topic}/schedules/{schedule}/run (the `RunSchedule` operationId).
+func (c *Client) RunSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunScheduleRequest(c.Server, topic, schedule)
 	if err != nil {
 		return nil, err
 	}
@@ -8450,6 +9485,150 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic TopicPath, par
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListTopicWebhooks List the webhooks of a topic
+//
+// Sorted by name. Needs `manage:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
+func (c *Client) ListTopicWebhooks(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListTopicWebhooksRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeleteWebhook Delete a webhook and its consumer group
+//
+// Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+//
+// Corresponds with DELETE /v1/topics/{topic}/webhooks/{webhook} (the `DeleteWebhook` operationId).
+func (c *Client) DeleteWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeleteWebhookRequest(c.Server, topic, webhook)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetWebhook Show a webhook and its state
+//
+// `verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`.
+//
+// Corresponds with GET /v1/topics/{topic}/webhooks/{webhook} (the `GetWebhook` operationId).
+func (c *Client) GetWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetWebhookRequest(c.Server, topic, webhook)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutWebhookWithBody Create or replace a webhook
+//
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+func (c *Client) PutWebhookWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWebhookRequestWithBody(c.Server, topic, webhook, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutWebhook Create or replace a webhook
+//
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+func (c *Client) PutWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutWebhookRequest(c.Server, topic, webhook, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RotateWebhookSecretWithBody Give a webhook a new secret
+//
+// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+func (c *Client) RotateWebhookSecretWithBody(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRotateWebhookSecretRequestWithBody(c.Server, topic, webhook, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RotateWebhookSecret Give a webhook a new secret
+//
+// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+func (c *Client) RotateWebhookSecret(ctx context.Context, topic TopicPath, webhook WebhookPath, body RotateWebhookSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRotateWebhookSecretRequest(c.Server, topic, webhook, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// TestWebhook Send a test request to the receiver of a webhook
+//
+// The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
+func (c *Client) TestWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewTestWebhookRequest(c.Server, topic, webhook)
 	if err != nil {
 		return nil, err
 	}
@@ -8488,6 +9667,23 @@ func (c *Client) RunTransactionWithBody(ctx context.Context, params *RunTransact
 // Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 func (c *Client) RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRunTransactionRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListWebhooks List the webhooks of all topics
+//
+// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+//
+// Corresponds with GET /v1/webhooks (the `ListWebhooks` operationId).
+func (c *Client) ListWebhooks(ctx context.Context, params *ListWebhooksParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListWebhooksRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -9217,6 +10413,100 @@ func NewFinishUpgradeRequest(server string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewListKeyCopiesRequest constructs an http.Request for the ListKeyCopies method
+func NewListKeyCopiesRequest(server string, params *ListKeyCopiesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/copy/keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewRestoreKeysRequest calls the generic RestoreKeys builder with application/json body
+func NewRestoreKeysRequest(server string, body RestoreKeysJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRestoreKeysRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRestoreKeysRequestWithBody constructs an http.Request for the RestoreKeys method, with any body, and a specified content type
+func NewRestoreKeysRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/copy/keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -10553,6 +11843,121 @@ func NewProduceBatchRequestWithBody(server string, topic TopicPath, params *Prod
 		}
 
 	}
+
+	return req, nil
+}
+
+// NewListGroupCopiesRequest constructs an http.Request for the ListGroupCopies method
+func NewListGroupCopiesRequest(server string, topic TopicPath, params *ListGroupCopiesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/copy/groups", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewRestoreGroupRequest calls the generic RestoreGroup builder with application/json body
+func NewRestoreGroupRequest(server string, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRestoreGroupRequestWithBody(server, topic, group, "application/json", bodyReader)
+}
+
+// NewRestoreGroupRequestWithBody constructs an http.Request for the RestoreGroup method, with any body, and a specified content type
+func NewRestoreGroupRequestWithBody(server string, topic TopicPath, group GroupPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/copy/groups/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -12975,6 +14380,311 @@ func NewPutValueRequestWithBody(server string, topic TopicPath, key KeyPath, par
 	return req, nil
 }
 
+// NewProduceLinesRequestWithBody constructs an http.Request for the ProduceLines method, with any body, and a specified content type
+func NewProduceLinesRequestWithBody(server string, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/lines", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Key != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "key", *params.Key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partition != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Acks != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewReadCopyRequest constructs an http.Request for the ReadCopy method
+func NewReadCopyRequest(server string, topic TopicPath, partition PartitionPath, params *ReadCopyParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.From != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Until != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewAppendCopyRequestWithBody constructs an http.Request for the AppendCopy method, with any body, and a specified content type
+func NewAppendCopyRequestWithBody(server string, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Start != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "start", *params.Start, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Before != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "before", *params.Before, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewGetCopyBoundsRequest constructs an http.Request for the GetCopyBounds method
+func NewGetCopyBoundsRequest(server string, topic TopicPath, partition PartitionPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/copy/bounds", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewMoveLeaderRequest calls the generic MoveLeader builder with application/json body
 func NewMoveLeaderRequest(server string, topic TopicPath, partition PartitionPath, body MoveLeaderJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -13968,6 +15678,30 @@ func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *Pro
 
 		}
 
+		if params.Delay != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delay", *params.Delay, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.At != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", *params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Acks != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "acks", *params.Acks, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -14095,6 +15829,283 @@ func NewProduceRecordRequestWithBody(server string, topic TopicPath, params *Pro
 			req.Header.Set("record-timestamp", headerParam7)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewListSchedulesRequest constructs an http.Request for the ListSchedules method
+func NewListSchedulesRequest(server string, topic TopicPath, params *ListSchedulesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Encoded != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "encoded", *params.Encoded, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewCancelScheduleRequest constructs an http.Request for the CancelSchedule method
+func NewCancelScheduleRequest(server string, topic TopicPath, schedule SchedulePath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "schedule", schedule, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetScheduleRequest constructs an http.Request for the GetSchedule method
+func NewGetScheduleRequest(server string, topic TopicPath, schedule SchedulePath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "schedule", schedule, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPutScheduleRequest calls the generic PutSchedule builder with application/json body
+func NewPutScheduleRequest(server string, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutScheduleRequestWithBody(server, topic, schedule, params, "application/json", bodyReader)
+}
+
+// NewPutScheduleRequestWithBody constructs an http.Request for the PutSchedule method, with any body, and a specified content type
+func NewPutScheduleRequestWithBody(server string, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "schedule", schedule, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "idempotency-key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("idempotency-key", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewRunScheduleRequest constructs an http.Request for the RunSchedule method
+func NewRunScheduleRequest(server string, topic TopicPath, schedule SchedulePath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "schedule", schedule, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules/%s/run", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -14272,6 +16283,310 @@ func NewStreamTopicRequest(server string, topic TopicPath, params *StreamTopicPa
 	return req, nil
 }
 
+// NewListTopicWebhooksRequest constructs an http.Request for the ListTopicWebhooks method
+func NewListTopicWebhooksRequest(server string, topic TopicPath, params *ListTopicWebhooksParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewDeleteWebhookRequest constructs an http.Request for the DeleteWebhook method
+func NewDeleteWebhookRequest(server string, topic TopicPath, webhook WebhookPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "webhook", webhook, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetWebhookRequest constructs an http.Request for the GetWebhook method
+func NewGetWebhookRequest(server string, topic TopicPath, webhook WebhookPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "webhook", webhook, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPutWebhookRequest calls the generic PutWebhook builder with application/json body
+func NewPutWebhookRequest(server string, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutWebhookRequestWithBody(server, topic, webhook, "application/json", bodyReader)
+}
+
+// NewPutWebhookRequestWithBody constructs an http.Request for the PutWebhook method, with any body, and a specified content type
+func NewPutWebhookRequestWithBody(server string, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "webhook", webhook, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRotateWebhookSecretRequest calls the generic RotateWebhookSecret builder with application/json body
+func NewRotateWebhookSecretRequest(server string, topic TopicPath, webhook WebhookPath, body RotateWebhookSecretJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRotateWebhookSecretRequestWithBody(server, topic, webhook, "application/json", bodyReader)
+}
+
+// NewRotateWebhookSecretRequestWithBody constructs an http.Request for the RotateWebhookSecret method, with any body, and a specified content type
+func NewRotateWebhookSecretRequestWithBody(server string, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "webhook", webhook, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks/%s/rotate", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewTestWebhookRequest constructs an http.Request for the TestWebhook method
+func NewTestWebhookRequest(server string, topic TopicPath, webhook WebhookPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "webhook", webhook, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/webhooks/%s/test", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewRunTransactionRequest calls the generic RunTransaction builder with application/json body
 func NewRunTransactionRequest(server string, params *RunTransactionParams, body RunTransactionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -14322,6 +16637,72 @@ func NewRunTransactionRequestWithBody(server string, params *RunTransactionParam
 			req.Header.Set("idempotency-key", headerParam0)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewListWebhooksRequest constructs an http.Request for the ListWebhooks method
+func NewListWebhooksRequest(server string, params *ListWebhooksParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/webhooks")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -14623,6 +17004,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error)
 
+	// ListKeyCopiesWithResponse Read the keys with their hashes, for a backup
+	//
+	// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
+	ListKeyCopiesWithResponse(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListKeyCopiesResponse, error)
+
+	// RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
+	//
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+	RestoreKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error)
+
+	// RestoreKeysWithResponse Restore keys, so that their secrets work again
+	//
+	// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+	RestoreKeysWithResponse(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error)
+
 	// ListGroupsWithResponse List the consumer groups of all topics
 	//
 	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
@@ -14911,6 +17319,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/batches (the `ProduceBatch` operationId).
 	ProduceBatchWithResponse(ctx context.Context, topic TopicPath, params *ProduceBatchParams, body ProduceBatchJSONRequestBody, reqEditors ...RequestEditorFn) (*ProduceBatchResponse, error)
 
+	// ListGroupCopiesWithResponse Read the consumer groups of a topic, for a backup
+	//
+	// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
+	ListGroupCopiesWithResponse(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*ListGroupCopiesResponse, error)
+
+	// RestoreGroupWithBodyWithResponse Restore a consumer group
+	//
+	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+	RestoreGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error)
+
+	// RestoreGroupWithResponse Restore a consumer group
+	//
+	// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+	RestoreGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error)
+
 	// EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
 	//
 	// Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
@@ -15190,6 +17625,42 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/keys/{key} (the `PutValue` operationId).
 	PutValueWithBodyWithResponse(ctx context.Context, topic TopicPath, key KeyPath, params *PutValueParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutValueResponse, error)
 
+	// ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
+	//
+	// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+	ProduceLinesWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error)
+
+	// ReadCopyWithResponse Read records in their stored form, for a backup
+	//
+	// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
+	ReadCopyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*ReadCopyResponse, error)
+
+	// AppendCopyWithBodyWithResponse Restore records with their offsets and times
+	//
+	// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
+	AppendCopyWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AppendCopyResponse, error)
+
+	// GetCopyBoundsWithResponse Show which offsets a backup of a partition must cover
+	//
+	// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
+	GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error)
+
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
 	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
@@ -15300,12 +17771,66 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
+
+	// ListSchedulesWithResponse List the schedules of a topic by due time
+	//
+	// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
+	ListSchedulesWithResponse(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*ListSchedulesResponse, error)
+
+	// CancelScheduleWithResponse Cancel a schedule
+	//
+	// After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/schedules/{schedule} (the `CancelSchedule` operationId).
+	CancelScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*CancelScheduleResponse, error)
+
+	// GetScheduleWithResponse Show a schedule
+	//
+	// A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
+	GetScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*GetScheduleResponse, error)
+
+	// PutScheduleWithBodyWithResponse Create or replace a named schedule
+	//
+	// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+	PutScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutScheduleResponse, error)
+
+	// PutScheduleWithResponse Create or replace a named schedule
+	//
+	// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+	PutScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*PutScheduleResponse, error)
+
+	// RunScheduleWithResponse Make a schedule due now
+	//
+	// Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/schedules/{schedule}/run (the `RunSchedule` operationId).
+	RunScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*RunScheduleResponse, error)
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
@@ -15315,6 +17840,78 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopicWithResponse(ctx context.Context, topic TopicPath, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
+
+	// ListTopicWebhooksWithResponse List the webhooks of a topic
+	//
+	// Sorted by name. Needs `manage:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
+	ListTopicWebhooksWithResponse(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*ListTopicWebhooksResponse, error)
+
+	// DeleteWebhookWithResponse Delete a webhook and its consumer group
+	//
+	// Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/topics/{topic}/webhooks/{webhook} (the `DeleteWebhook` operationId).
+	DeleteWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*DeleteWebhookResponse, error)
+
+	// GetWebhookWithResponse Show a webhook and its state
+	//
+	// `verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/webhooks/{webhook} (the `GetWebhook` operationId).
+	GetWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*GetWebhookResponse, error)
+
+	// PutWebhookWithBodyWithResponse Create or replace a webhook
+	//
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+	PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
+
+	// PutWebhookWithResponse Create or replace a webhook
+	//
+	// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+	PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error)
+
+	// RotateWebhookSecretWithBodyWithResponse Give a webhook a new secret
+	//
+	// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+	RotateWebhookSecretWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RotateWebhookSecretResponse, error)
+
+	// RotateWebhookSecretWithResponse Give a webhook a new secret
+	//
+	// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+	RotateWebhookSecretWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body RotateWebhookSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*RotateWebhookSecretResponse, error)
+
+	// TestWebhookWithResponse Send a test request to the receiver of a webhook
+	//
+	// The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
+	TestWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*TestWebhookResponse, error)
 
 	// RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
 	//
@@ -15333,6 +17930,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 	RunTransactionWithResponse(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error)
+
+	// ListWebhooksWithResponse List the webhooks of all topics
+	//
+	// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/webhooks (the `ListWebhooks` operationId).
+	ListWebhooksWithResponse(ctx context.Context, params *ListWebhooksParams, reqEditors ...RequestEditorFn) (*ListWebhooksResponse, error)
 
 	// WhoAmIWithResponse Show the caller, its grants and its limits
 	//
@@ -16356,6 +18962,102 @@ func (r FinishUpgradeResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r FinishUpgradeResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListKeyCopiesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *KeyCopyList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListKeyCopiesResponse) GetJSON200() *KeyCopyList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListKeyCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListKeyCopiesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListKeyCopiesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListKeyCopiesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListKeyCopiesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RestoreKeysResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *RestoredKeys
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RestoreKeysResponse) GetJSON200() *RestoredKeys {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RestoreKeysResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RestoreKeysResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RestoreKeysResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RestoreKeysResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RestoreKeysResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17616,6 +20318,102 @@ func (r ProduceBatchResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ProduceBatchResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListGroupCopiesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupCopyList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListGroupCopiesResponse) GetJSON200() *GroupCopyList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListGroupCopiesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListGroupCopiesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListGroupCopiesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListGroupCopiesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListGroupCopiesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RestoreGroupResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupInfo
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RestoreGroupResponse) GetJSON200() *GroupInfo {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RestoreGroupResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RestoreGroupResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RestoreGroupResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RestoreGroupResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RestoreGroupResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -18904,6 +21702,212 @@ func (r PutValueResponse) ContentType() string {
 	return ""
 }
 
+// ProduceLinesResponse200Headers the declared response headers of an HTTP 200 response for ProduceLines
+type ProduceLinesResponse200Headers struct {
+	IdempotencyReplayed *string
+}
+
+type ProduceLinesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *LinesReceipt
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *LinesReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ProduceLinesResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ProduceLinesResponse) GetJSON200() *LinesReceipt {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r ProduceLinesResponse) GetJSON201() *LinesReceipt {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ProduceLinesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ProduceLinesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ProduceLinesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ProduceLinesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ProduceLinesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ReadCopyResponse200Headers the declared response headers of an HTTP 200 response for ReadCopy
+type ReadCopyResponse200Headers struct {
+	CopyNext string
+}
+
+type ReadCopyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ReadCopyResponse200Headers
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReadCopyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReadCopyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReadCopyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReadCopyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReadCopyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type AppendCopyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CopyReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AppendCopyResponse) GetJSON200() *CopyReceipt {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AppendCopyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AppendCopyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AppendCopyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AppendCopyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AppendCopyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetCopyBoundsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CopyBounds
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetCopyBoundsResponse) GetJSON200() *CopyBounds {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetCopyBoundsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetCopyBoundsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetCopyBoundsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetCopyBoundsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetCopyBoundsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type MoveLeaderResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -19419,6 +22423,11 @@ type ProduceRecordResponse201Headers struct {
 	SynodLeader *string
 }
 
+// ProduceRecordResponse202Headers the declared response headers of an HTTP 202 response for ProduceRecord
+type ProduceRecordResponse202Headers struct {
+	IdempotencyReplayed *string
+}
+
 // ProduceRecordResponse307Headers the declared response headers of an HTTP 307 response for ProduceRecord
 type ProduceRecordResponse307Headers struct {
 	Location string
@@ -19431,12 +22440,16 @@ type ProduceRecordResponse struct {
 	JSON200 *Receipt
 	// JSON201 the response for an HTTP 201 `application/json` response
 	JSON201 *Receipt
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *ScheduleReceipt
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *ProduceRecordResponse200Headers
 	// Headers201 the parsed response headers for an HTTP 201 response
 	Headers201 *ProduceRecordResponse201Headers
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *ProduceRecordResponse202Headers
 	// Headers307 the parsed response headers for an HTTP 307 response
 	Headers307 *ProduceRecordResponse307Headers
 }
@@ -19449,6 +22462,11 @@ func (r ProduceRecordResponse) GetJSON200() *Receipt {
 // GetJSON201 returns the response for an HTTP 201 `application/json` response
 func (r ProduceRecordResponse) GetJSON201() *Receipt {
 	return r.JSON201
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r ProduceRecordResponse) GetJSON202() *ScheduleReceipt {
+	return r.JSON202
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -19479,6 +22497,260 @@ func (r ProduceRecordResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ProduceRecordResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListSchedulesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ScheduleList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListSchedulesResponse) GetJSON200() *ScheduleList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListSchedulesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListSchedulesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListSchedulesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListSchedulesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListSchedulesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type CancelScheduleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ScheduleCancellation
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CancelScheduleResponse) GetJSON200() *ScheduleCancellation {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CancelScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CancelScheduleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CancelScheduleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CancelScheduleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CancelScheduleResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetScheduleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Schedule
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetScheduleResponse) GetJSON200() *Schedule {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetScheduleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetScheduleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetScheduleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetScheduleResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutScheduleResponse200Headers the declared response headers of an HTTP 200 response for PutSchedule
+type PutScheduleResponse200Headers struct {
+	IdempotencyReplayed *string
+}
+
+type PutScheduleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ScheduleReceipt
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *ScheduleReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutScheduleResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutScheduleResponse) GetJSON200() *ScheduleReceipt {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r PutScheduleResponse) GetJSON201() *ScheduleReceipt {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutScheduleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutScheduleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutScheduleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutScheduleResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RunScheduleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *ScheduleReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RunScheduleResponse) GetJSON202() *ScheduleReceipt {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RunScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RunScheduleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RunScheduleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RunScheduleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RunScheduleResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -19527,6 +22799,294 @@ func (r StreamTopicResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r StreamTopicResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListTopicWebhooksResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *WebhookList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListTopicWebhooksResponse) GetJSON200() *WebhookList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListTopicWebhooksResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListTopicWebhooksResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListTopicWebhooksResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListTopicWebhooksResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListTopicWebhooksResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type DeleteWebhookResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DeleteWebhookResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DeleteWebhookResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DeleteWebhookResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeleteWebhookResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DeleteWebhookResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetWebhookResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Webhook
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetWebhookResponse) GetJSON200() *Webhook {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetWebhookResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetWebhookResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetWebhookResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetWebhookResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetWebhookResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type PutWebhookResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Webhook
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Webhook
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutWebhookResponse) GetJSON200() *Webhook {
+	return r.JSON200
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r PutWebhookResponse) GetJSON201() *Webhook {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutWebhookResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutWebhookResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutWebhookResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutWebhookResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutWebhookResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RotateWebhookSecretResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Webhook
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RotateWebhookSecretResponse) GetJSON200() *Webhook {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RotateWebhookSecretResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RotateWebhookSecretResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RotateWebhookSecretResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RotateWebhookSecretResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RotateWebhookSecretResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type TestWebhookResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *WebhookTest
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r TestWebhookResponse) GetJSON200() *WebhookTest {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r TestWebhookResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r TestWebhookResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r TestWebhookResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r TestWebhookResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r TestWebhookResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -19582,6 +23142,54 @@ func (r RunTransactionResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RunTransactionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListWebhooksResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *WebhookList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListWebhooksResponse) GetJSON200() *WebhookList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListWebhooksResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListWebhooksResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListWebhooksResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListWebhooksResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListWebhooksResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20033,6 +23641,51 @@ func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, req
 		return nil, err
 	}
 	return ParseFinishUpgradeResponse(rsp)
+}
+
+// ListKeyCopiesWithResponse Read the keys with their hashes, for a backup
+//
+// Sorted by id. It includes `anonymous` if that entry was changed. The audit log records each request. The items of one page fit into one restore. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/copy/keys (the `ListKeyCopies` operationId).
+func (c *ClientWithResponses) ListKeyCopiesWithResponse(ctx context.Context, params *ListKeyCopiesParams, reqEditors ...RequestEditorFn) (*ListKeyCopiesResponse, error) {
+	rsp, err := c.ListKeyCopies(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListKeyCopiesResponse(rsp)
+}
+
+// RestoreKeysWithBodyWithResponse Restore keys, so that their secrets work again
+//
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+func (c *ClientWithResponses) RestoreKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error) {
+	rsp, err := c.RestoreKeysWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestoreKeysResponse(rsp)
+}
+
+// RestoreKeysWithResponse Restore keys, so that their secrets work again
+//
+// Adds all keys whose ids are unknown, at once. **That includes keys that were revoked after the backup.** The first key closes an open cluster. If further requests follow, create an admin key for them before this one. Needs `admin`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/copy/keys (the `RestoreKeys` operationId).
+func (c *ClientWithResponses) RestoreKeysWithResponse(ctx context.Context, body RestoreKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreKeysResponse, error) {
+	rsp, err := c.RestoreKeys(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestoreKeysResponse(rsp)
 }
 
 // ListGroupsWithResponse List the consumer groups of all topics
@@ -20515,6 +24168,51 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 	return ParseProduceBatchResponse(rsp)
 }
 
+// ListGroupCopiesWithResponse Read the consumer groups of a topic, for a backup
+//
+// Sorted by name, including the groups of Kafka’s consumers. Each copy shows its group at one moment, with leased records as waiting. Read the groups before the bounds of any partition, so that the backup has all that they have done. Needs `read:{topic}` and `observe`, or `read:{topic}` and `manage:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/copy/groups (the `ListGroupCopies` operationId).
+func (c *ClientWithResponses) ListGroupCopiesWithResponse(ctx context.Context, topic TopicPath, params *ListGroupCopiesParams, reqEditors ...RequestEditorFn) (*ListGroupCopiesResponse, error) {
+	rsp, err := c.ListGroupCopies(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListGroupCopiesResponse(rsp)
+}
+
+// RestoreGroupWithBodyWithResponse Restore a consumer group
+//
+// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+func (c *ClientWithResponses) RestoreGroupWithBodyWithResponse(ctx context.Context, topic TopicPath, group GroupPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error) {
+	rsp, err := c.RestoreGroupWithBody(ctx, topic, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestoreGroupResponse(rsp)
+}
+
+// RestoreGroupWithResponse Restore a consumer group
+//
+// Only for a topic with the setting `origin`. It replaces a group of that name. Restore the records first: a position beyond the end of its partition moves back to that end. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/copy/groups/{group} (the `RestoreGroup` operationId).
+func (c *ClientWithResponses) RestoreGroupWithResponse(ctx context.Context, topic TopicPath, group GroupPath, body RestoreGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*RestoreGroupResponse, error) {
+	rsp, err := c.RestoreGroup(ctx, topic, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRestoreGroupResponse(rsp)
+}
+
 // EraseRecordsWithBodyWithResponse Erase the records of some keys from all disks
 //
 // Erases the records of these keys that are stored by now, in every partition. All other records keep their offsets. The operation is done when no file of any broker holds them, nor any record that was trimmed from this topic or deleted with a topic. So it waits for brokers that are down. Without keys it erases only what was trimmed or deleted, and the topic may already be deleted. Needs `manage:{topic}`.
@@ -20980,6 +24678,66 @@ func (c *ClientWithResponses) PutValueWithBodyWithResponse(ctx context.Context, 
 	return ParsePutValueResponse(rsp)
 }
 
+// ProduceLinesWithBodyWithResponse Append plain lines, as log shippers send them
+//
+// Each line that is not blank becomes the value of a record, byte for byte. With `application/json`, so does each value, or each element of an array. `text/plain` and `Content-Encoding: gzip` are accepted too. A body has at most 10 MiB and 250,000 lines after decompression. Invalid JSON is stored as text, and a line that is too long in pieces. The broker responds once all records are stored. Every error that may pass has status 503 or 429, also `topic-full` and `topic-closed`. Some lines may be stored by then, and a retry without an Idempotency-Key stores them again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/lines (the `ProduceLines` operationId).
+func (c *ClientWithResponses) ProduceLinesWithBodyWithResponse(ctx context.Context, topic TopicPath, params *ProduceLinesParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceLinesResponse, error) {
+	rsp, err := c.ProduceLinesWithBody(ctx, topic, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseProduceLinesResponse(rsp)
+}
+
+// ReadCopyWithResponse Read records in their stored form, for a backup
+//
+// Returns about 1 MiB of binary segments, which cover the offsets from `from` up to `Copy-Next`, gaps included. Repeat it from there until it reaches `until`. The bodies can be concatenated. The read is linearizable, and never shows the records of an open or aborted transaction. Needs `read:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy (the `ReadCopy` operationId).
+func (c *ClientWithResponses) ReadCopyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *ReadCopyParams, reqEditors ...RequestEditorFn) (*ReadCopyResponse, error) {
+	rsp, err := c.ReadCopy(ctx, topic, partition, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReadCopyResponse(rsp)
+}
+
+// AppendCopyWithBodyWithResponse Restore records with their offsets and times
+//
+// Only for a topic with the setting `origin`. The body has consecutive segments from a read of a copy: at most 4096, in 16 MiB. The partition skips what it already has, so a retry is always safe. A body that begins beyond its end gets `offset-mismatch`. After an error, it may have a part of the body. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/copy (the `AppendCopy` operationId).
+func (c *ClientWithResponses) AppendCopyWithBodyWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, params *AppendCopyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AppendCopyResponse, error) {
+	rsp, err := c.AppendCopyWithBody(ctx, topic, partition, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAppendCopyResponse(rsp)
+}
+
+// GetCopyBoundsWithResponse Show which offsets a backup of a partition must cover
+//
+// Linearizable. During a restore, `end` is the offset at which it continues. Needs `read:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/copy/bounds (the `GetCopyBounds` operationId).
+func (c *ClientWithResponses) GetCopyBoundsWithResponse(ctx context.Context, topic TopicPath, partition PartitionPath, reqEditors ...RequestEditorFn) (*GetCopyBoundsResponse, error) {
+	rsp, err := c.GetCopyBounds(ctx, topic, partition, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetCopyBoundsResponse(rsp)
+}
+
 // MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 //
 // Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
@@ -21162,7 +24920,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic T
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers, and so do `traceparent`, `tracestate` and `ce-*`. The broker responds once a majority has the record on disk. With `delay` or `at` it stores a schedule instead, and appends the record exactly once when it is due. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21173,6 +24931,96 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 		return nil, err
 	}
 	return ParseProduceRecordResponse(rsp)
+}
+
+// ListSchedulesWithResponse List the schedules of a topic by due time
+//
+// A page may be short: only a missing `nextPageToken` marks the end. A schedule whose time changes between two pages moves in the list, so it may appear twice, or not at all. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/schedules (the `ListSchedules` operationId).
+func (c *ClientWithResponses) ListSchedulesWithResponse(ctx context.Context, topic TopicPath, params *ListSchedulesParams, reqEditors ...RequestEditorFn) (*ListSchedulesResponse, error) {
+	rsp, err := c.ListSchedules(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListSchedulesResponse(rsp)
+}
+
+// CancelScheduleWithResponse Cancel a schedule
+//
+// After `cancelled`, the schedule appends no further record. The cluster remembers for 10 minutes how a schedule has ended, so the request is safe to repeat. After that it is not found. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/topics/{topic}/schedules/{schedule} (the `CancelSchedule` operationId).
+func (c *ClientWithResponses) CancelScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*CancelScheduleResponse, error) {
+	rsp, err := c.CancelSchedule(ctx, topic, schedule, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCancelScheduleResponse(rsp)
+}
+
+// GetScheduleWithResponse Show a schedule
+//
+// A schedule without `cron` is gone once its record is appended. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
+func (c *ClientWithResponses) GetScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*GetScheduleResponse, error) {
+	rsp, err := c.GetSchedule(ctx, topic, schedule, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetScheduleResponse(rsp)
+}
+
+// PutScheduleWithBodyWithResponse Create or replace a named schedule
+//
+// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+func (c *ClientWithResponses) PutScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutScheduleResponse, error) {
+	rsp, err := c.PutScheduleWithBody(ctx, topic, schedule, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutScheduleResponse(rsp)
+}
+
+// PutScheduleWithResponse Create or replace a named schedule
+//
+// The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/schedules/{schedule} (the `PutSchedule` operationId).
+func (c *ClientWithResponses) PutScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*PutScheduleResponse, error) {
+	rsp, err := c.PutSchedule(ctx, topic, schedule, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutScheduleResponse(rsp)
+}
+
+// RunScheduleWithResponse Make a schedule due now
+//
+// Its record is appended at once. A recurring schedule then continues with its next turn. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/schedules/{schedule}/run (the `RunSchedule` operationId).
+func (c *ClientWithResponses) RunScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*RunScheduleResponse, error) {
+	rsp, err := c.RunSchedule(ctx, topic, schedule, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunScheduleResponse(rsp)
 }
 
 // StreamTopicWithResponse Read records as they arrive, one JSON object per line
@@ -21188,6 +25036,126 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseStreamTopicResponse(rsp)
+}
+
+// ListTopicWebhooksWithResponse List the webhooks of a topic
+//
+// Sorted by name. Needs `manage:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/webhooks (the `ListTopicWebhooks` operationId).
+func (c *ClientWithResponses) ListTopicWebhooksWithResponse(ctx context.Context, topic TopicPath, params *ListTopicWebhooksParams, reqEditors ...RequestEditorFn) (*ListTopicWebhooksResponse, error) {
+	rsp, err := c.ListTopicWebhooks(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListTopicWebhooksResponse(rsp)
+}
+
+// DeleteWebhookWithResponse Delete a webhook and its consumer group
+//
+// Running requests are cancelled. The topic keeps its records. Needs `manage:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/topics/{topic}/webhooks/{webhook} (the `DeleteWebhook` operationId).
+func (c *ClientWithResponses) DeleteWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*DeleteWebhookResponse, error) {
+	rsp, err := c.DeleteWebhook(ctx, topic, webhook, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeleteWebhookResponse(rsp)
+}
+
+// GetWebhookWithResponse Show a webhook and its state
+//
+// `verdict` says whether it needs attention. Its secret and the values of its headers are never shown. Needs `manage:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/webhooks/{webhook} (the `GetWebhook` operationId).
+func (c *ClientWithResponses) GetWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*GetWebhookResponse, error) {
+	rsp, err := c.GetWebhook(ctx, topic, webhook, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetWebhookResponse(rsp)
+}
+
+// PutWebhookWithBodyWithResponse Create or replace a webhook
+//
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+func (c *ClientWithResponses) PutWebhookWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
+	rsp, err := c.PutWebhookWithBody(ctx, topic, webhook, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutWebhookResponse(rsp)
+}
+
+// PutWebhookWithResponse Create or replace a webhook
+//
+// The brokers send each record to `url`, signed, and at least once. A webhook that exists keeps its secret, its position and the omitted settings of `config`. A new one has `order: key`, `timeoutMs: 15000`, `concurrencyMax: 8` and `attemptsMax: 15`. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /v1/topics/{topic}/webhooks/{webhook} (the `PutWebhook` operationId).
+func (c *ClientWithResponses) PutWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body PutWebhookJSONRequestBody, reqEditors ...RequestEditorFn) (*PutWebhookResponse, error) {
+	rsp, err := c.PutWebhook(ctx, topic, webhook, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutWebhookResponse(rsp)
+}
+
+// RotateWebhookSecretWithBodyWithResponse Give a webhook a new secret
+//
+// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+func (c *ClientWithResponses) RotateWebhookSecretWithBodyWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RotateWebhookSecretResponse, error) {
+	rsp, err := c.RotateWebhookSecretWithBody(ctx, topic, webhook, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRotateWebhookSecretResponse(rsp)
+}
+
+// RotateWebhookSecretWithResponse Give a webhook a new secret
+//
+// For `graceMs`, each request also has a signature of each former secret, of which there are at most four. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/rotate (the `RotateWebhookSecret` operationId).
+func (c *ClientWithResponses) RotateWebhookSecretWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, body RotateWebhookSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*RotateWebhookSecretResponse, error) {
+	rsp, err := c.RotateWebhookSecret(ctx, topic, webhook, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRotateWebhookSecretResponse(rsp)
+}
+
+// TestWebhookWithResponse Send a test request to the receiver of a webhook
+//
+// The request is signed like any other, has `ce-type: synod.test`, and carries no record. Its outcome changes nothing. Needs `read:{topic}` and `manage:{topic}`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
+func (c *ClientWithResponses) TestWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*TestWebhookResponse, error) {
+	rsp, err := c.TestWebhook(ctx, topic, webhook, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseTestWebhookResponse(rsp)
 }
 
 // RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
@@ -21218,6 +25186,21 @@ func (c *ClientWithResponses) RunTransactionWithResponse(ctx context.Context, pa
 		return nil, err
 	}
 	return ParseRunTransactionResponse(rsp)
+}
+
+// ListWebhooksWithResponse List the webhooks of all topics
+//
+// Lists those of the topics that the caller may manage, sorted by topic, then by name. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/webhooks (the `ListWebhooks` operationId).
+func (c *ClientWithResponses) ListWebhooksWithResponse(ctx context.Context, params *ListWebhooksParams, reqEditors ...RequestEditorFn) (*ListWebhooksResponse, error) {
+	rsp, err := c.ListWebhooks(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListWebhooksResponse(rsp)
 }
 
 // WhoAmIWithResponse Show the caller, its grants and its limits
@@ -22000,6 +25983,72 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 	switch {
 	case rsp.StatusCode == 204:
 		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListKeyCopiesResponse parses an HTTP response from a ListKeyCopiesWithResponse call
+func ParseListKeyCopiesResponse(rsp *http.Response) (*ListKeyCopiesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListKeyCopiesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest KeyCopyList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRestoreKeysResponse parses an HTTP response from a RestoreKeysWithResponse call
+func ParseRestoreKeysResponse(rsp *http.Response) (*RestoreKeysResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RestoreKeysResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest RestoredKeys
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem
@@ -23016,6 +27065,72 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			headers.Location = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListGroupCopiesResponse parses an HTTP response from a ListGroupCopiesWithResponse call
+func ParseListGroupCopiesResponse(rsp *http.Response) (*ListGroupCopiesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListGroupCopiesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupCopyList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRestoreGroupResponse parses an HTTP response from a RestoreGroupWithResponse call
+func ParseRestoreGroupResponse(rsp *http.Response) (*RestoreGroupResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RestoreGroupResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupInfo
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil
@@ -24249,6 +28364,164 @@ func ParsePutValueResponse(rsp *http.Response) (*PutValueResponse, error) {
 	return response, nil
 }
 
+// ParseProduceLinesResponse parses an HTTP response from a ProduceLinesWithResponse call
+func ParseProduceLinesResponse(rsp *http.Response) (*ProduceLinesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ProduceLinesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest LinesReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest LinesReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ProduceLinesResponse200Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseReadCopyResponse parses an HTTP response from a ReadCopyWithResponse call
+func ParseReadCopyResponse(rsp *http.Response) (*ReadCopyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReadCopyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ReadCopyResponse200Headers
+		if values := rsp.Header.Values("Copy-Next"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Copy-Next", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.CopyNext = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAppendCopyResponse parses an HTTP response from a AppendCopyWithResponse call
+func ParseAppendCopyResponse(rsp *http.Response) (*AppendCopyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AppendCopyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CopyReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetCopyBoundsResponse parses an HTTP response from a GetCopyBoundsWithResponse call
+func ParseGetCopyBoundsResponse(rsp *http.Response) (*GetCopyBoundsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetCopyBoundsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CopyBounds
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseMoveLeaderResponse parses an HTTP response from a MoveLeaderWithResponse call
 func ParseMoveLeaderResponse(rsp *http.Response) (*MoveLeaderResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -24794,6 +29067,13 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 		}
 		response.JSON201 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest ScheduleReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
 	case rsp.StatusCode == 307:
 		break // No content-type
 
@@ -24848,6 +29128,16 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			headers.SynodLeader = &value
 		}
 		response.Headers201 = &headers
+	case rsp.StatusCode == 202:
+		var headers ProduceRecordResponse202Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		response.Headers202 = &headers
 	case rsp.StatusCode == 307:
 		var headers ProduceRecordResponse307Headers
 		if values := rsp.Header.Values("Location"); len(values) > 0 {
@@ -24858,6 +29148,191 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			headers.Location = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListSchedulesResponse parses an HTTP response from a ListSchedulesWithResponse call
+func ParseListSchedulesResponse(rsp *http.Response) (*ListSchedulesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListSchedulesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ScheduleList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseCancelScheduleResponse parses an HTTP response from a CancelScheduleWithResponse call
+func ParseCancelScheduleResponse(rsp *http.Response) (*CancelScheduleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CancelScheduleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ScheduleCancellation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetScheduleResponse parses an HTTP response from a GetScheduleWithResponse call
+func ParseGetScheduleResponse(rsp *http.Response) (*GetScheduleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetScheduleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Schedule
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePutScheduleResponse parses an HTTP response from a PutScheduleWithResponse call
+func ParsePutScheduleResponse(rsp *http.Response) (*PutScheduleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutScheduleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ScheduleReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest ScheduleReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutScheduleResponse200Headers
+		if values := rsp.Header.Values("Idempotency-Replayed"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Idempotency-Replayed", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.IdempotencyReplayed = &value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRunScheduleResponse parses an HTTP response from a RunScheduleWithResponse call
+func ParseRunScheduleResponse(rsp *http.Response) (*RunScheduleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RunScheduleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest ScheduleReceipt
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil
@@ -24905,6 +29380,207 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 	return response, nil
 }
 
+// ParseListTopicWebhooksResponse parses an HTTP response from a ListTopicWebhooksWithResponse call
+func ParseListTopicWebhooksResponse(rsp *http.Response) (*ListTopicWebhooksResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListTopicWebhooksResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest WebhookList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseDeleteWebhookResponse parses an HTTP response from a DeleteWebhookWithResponse call
+func ParseDeleteWebhookResponse(rsp *http.Response) (*DeleteWebhookResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeleteWebhookResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetWebhookResponse parses an HTTP response from a GetWebhookWithResponse call
+func ParseGetWebhookResponse(rsp *http.Response) (*GetWebhookResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetWebhookResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Webhook
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePutWebhookResponse parses an HTTP response from a PutWebhookWithResponse call
+func ParsePutWebhookResponse(rsp *http.Response) (*PutWebhookResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutWebhookResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Webhook
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Webhook
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRotateWebhookSecretResponse parses an HTTP response from a RotateWebhookSecretWithResponse call
+func ParseRotateWebhookSecretResponse(rsp *http.Response) (*RotateWebhookSecretResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RotateWebhookSecretResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Webhook
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseTestWebhookResponse parses an HTTP response from a TestWebhookWithResponse call
+func ParseTestWebhookResponse(rsp *http.Response) (*TestWebhookResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &TestWebhookResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest WebhookTest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseRunTransactionResponse parses an HTTP response from a RunTransactionWithResponse call
 func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -24946,6 +29622,39 @@ func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, e
 			headers.IdempotencyReplayed = &value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListWebhooksResponse parses an HTTP response from a ListWebhooksWithResponse call
+func ParseListWebhooksResponse(rsp *http.Response) (*ListWebhooksResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListWebhooksResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest WebhookList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

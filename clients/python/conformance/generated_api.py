@@ -17,7 +17,9 @@ async def generated(client: SynodClient, url: str, stub_url: str) -> None:
     await client.create_topic("logs", partitions=1)
     await client.create_topic("logs-copy", partitions=1, config={"origin": "a test"})
     async with Client(url) as api:
-        lines = await produce_lines.asyncio("logs", client=api, key="/host", body=File(BytesIO(LINES.encode())))
+        lines = await produce_lines.asyncio(
+            "logs", client=api, key="/host", body=File(BytesIO(LINES.encode()))
+        )
         assert isinstance(lines, models.LinesReceipt), lines
         same(lines.stored, 2)
         now = await produce_record.asyncio("logs", client=api, body=File(BytesIO(b"a")))
@@ -30,7 +32,9 @@ async def generated(client: SynodClient, url: str, stub_url: str) -> None:
         assert isinstance(copied, models.CopyReceipt), copied
         same(copied.next_offset, 3)
 
-        webhook = await put_webhook.asyncio("logs", "shop", client=api, body=models.WebhookSpec(url=f"{stub_url}/hook"))
+        webhook = await put_webhook.asyncio(
+            "logs", "shop", client=api, body=models.WebhookSpec(url=f"{stub_url}/hook")
+        )
         assert isinstance(webhook, models.Webhook), webhook
         same(str(webhook.secret)[:6], "whsec_")
         test = await test_webhook.asyncio("logs", "shop", client=api)

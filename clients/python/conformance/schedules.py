@@ -23,7 +23,9 @@ async def schedules(client: SynodClient) -> None:
         )
 
     async with client.subscribe("later") as records:
-        soon = await client.produce_later("later", NewRecord.text("soon", key="ada"), delay=timedelta(seconds=0.2005))
+        soon = await client.produce_later(
+            "later", NewRecord.text("soon", key="ada"), delay=timedelta(seconds=0.2005)
+        )
         record = await anext(records)
         same((record.key, record.value, record.timestamp >= soon.at), ("ada", "soon", True))
         same(await later.cancel(soon.schedule), False)
@@ -31,10 +33,15 @@ async def schedules(client: SynodClient) -> None:
         same([(await put_yearly()).duplicate, (await put_yearly()).duplicate], [False, True])
         yearly = await later.get("a:yearly@b")
         assert yearly is not None
-        same((yearly.cron, yearly.time_zone, yearly.record["value"], yearly.at.hour), ("0 9 1 1 *", "Asia/Tokyo", 7, 0))
+        same(
+            (yearly.cron, yearly.time_zone, yearly.record["value"], yearly.at.hour),
+            ("0 9 1 1 *", "Asia/Tokyo", 7, 0),
+        )
 
         naive = FAR.astimezone().replace(tzinfo=None, microsecond=1)
-        far = await asyncio.gather(*(client.produce_later("later", NewRecord.text("far"), at=naive) for _ in range(FAR_COUNT)))
+        far = await asyncio.gather(
+            *(client.produce_later("later", NewRecord.text("far"), at=naive) for _ in range(FAR_COUNT))
+        )
         same(far[0].at, FAR)
         names = [schedule.name async for schedule in later.list()]
         same((names[0], len(set(names))), ("a:yearly@b", FAR_COUNT + 1))

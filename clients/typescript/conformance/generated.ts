@@ -23,7 +23,8 @@ export async function generated(urls: readonly string[], stubUrl: string): Promi
   })
   assert.equal(lines.data?.stored, 2)
   const produce = async (query: { delay?: string }) =>
-    (await api.POST('/v1/topics/{topic}/records', { params: { path, query }, ...raw('text/plain', 'a') })).data!
+    (await api.POST('/v1/topics/{topic}/records', { params: { path, query }, ...raw('text/plain', 'a') }))
+      .data!
   assert.ok('offset' in (await produce({})))
   assert.ok('schedule' in (await produce({ delay: '1h' })))
 

@@ -19,7 +19,12 @@ export async function schedules(urls: readonly string[]): Promise<void> {
   assert.equal(await later.cancel(soon.schedule), false)
 
   const putYearly = () =>
-    later.put('a:yearly@b', { value: 7 }, { cron: '0 9 1 1 *', timeZone: 'Asia/Tokyo' }, { idempotencyKey: 'once' })
+    later.put(
+      'a:yearly@b',
+      { value: 7 },
+      { cron: '0 9 1 1 *', timeZone: 'Asia/Tokyo' },
+      { idempotencyKey: 'once' },
+    )
   assert.deepEqual([(await putYearly()).duplicate, (await putYearly()).duplicate], [false, true])
   const yearly = await later.get('a:yearly@b')
   assert.deepEqual([yearly?.cron, yearly?.timeZone, yearly?.value], ['0 9 1 1 *', 'Asia/Tokyo', 7])

@@ -49,4 +49,9 @@ export async function traces(urls: readonly string[]): Promise<void> {
   })
   assert.equal(inTraceOf(records[0]!, activeId), id)
   assert.equal(activeId(), undefined)
+
+  const later = await inTraceOf(records[1]!, () =>
+    client.produceLater('traced', { text: 'a' }, { delayMs: 3_600_000 }),
+  )
+  assert.deepEqual((await client.schedules('traced').get(later.schedule))?.headers, records[1]?.headers)
 }

@@ -95,7 +95,12 @@ export interface SynodClient {
    * Appends the record exactly once when it is due, and resolves once a majority has its schedule on disk. The receipt has the
    * schedule's random name, for `schedules(topic).cancel`. Its retries schedule nothing twice.
    */
-  produceLater(topic: string, record: ScheduledRecord, due: Due, options?: CallOptions): Promise<ScheduleReceipt>
+  produceLater(
+    topic: string,
+    record: ScheduledRecord,
+    due: Due,
+    options?: CallOptions,
+  ): Promise<ScheduleReceipt>
   /** Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. */
   schedules(topic: string): Schedules
   /**

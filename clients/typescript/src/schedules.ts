@@ -79,7 +79,11 @@ export class Schedules {
     let pageToken: string | undefined
     do {
       const request = { method: 'GET', path: this.#path + queryOf({ pageToken }) }
-      const page = await callJson<{ items: Schedule[]; nextPageToken?: string }>(this.#brokers, request, options)
+      const page = await callJson<{ items: Schedule[]; nextPageToken?: string }>(
+        this.#brokers,
+        request,
+        options,
+      )
       yield* page.items
       pageToken = page.nextPageToken
     } while (pageToken !== undefined)
@@ -88,7 +92,11 @@ export class Schedules {
   /** False if it is too late, because the record was appended. Ten minutes after that, it rejects with `schedule-not-found`. */
   async cancel(name: string, options: CallOptions = {}): Promise<boolean> {
     const request = { method: 'DELETE', path: this.#pathOf(name) }
-    const { outcome } = await callJson<{ outcome: string }>(this.#brokers, request, checked(options, OPTIONS.call))
+    const { outcome } = await callJson<{ outcome: string }>(
+      this.#brokers,
+      request,
+      checked(options, OPTIONS.call),
+    )
     return outcome === 'cancelled'
   }
 

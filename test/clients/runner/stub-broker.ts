@@ -41,7 +41,11 @@ export async function startStubBroker(): Promise<{ readonly url: string; stop():
 }
 
 /** Loses the response to each request that it has not seen before. A PUT counts as seen only with its idempotency key. */
-async function answerOnlyRepeats(request: IncomingMessage, response: ServerResponse, seen: Set<string>): Promise<void> {
+async function answerOnlyRepeats(
+  request: IncomingMessage,
+  response: ServerResponse,
+  seen: Set<string>,
+): Promise<void> {
   const { method, url, headers } = request
   await once(request.resume(), 'end')
   const identity = JSON.stringify([method, url, headers['idempotency-key']])
@@ -49,6 +53,14 @@ async function answerOnlyRepeats(request: IncomingMessage, response: ServerRespo
     if (method !== 'PUT' || 'idempotency-key' in headers) seen.add(identity)
     return void request.socket.destroy()
   }
-  const receipt = { topic: 'lossy', schedule: 'a', at: RECORD.timestamp, duplicate: true, outcome: 'cancelled' }
-  response.writeHead(200, { 'content-type': 'application/json', connection: 'close' }).end(JSON.stringify(receipt))
+  const receipt = {
+    topic: 'lossy',
+    schedule: 'a',
+    at: RECORD.timestamp,
+    duplicate: true,
+    outcome: 'cancelled',
+  }
+  response
+    .writeHead(200, { 'content-type': 'application/json', connection: 'close' })
+    .end(JSON.stringify(receipt))
 }

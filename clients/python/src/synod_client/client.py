@@ -164,7 +164,9 @@ class SynodClient(GroupCalls):
         Appends the record exactly once, after `delay` (seconds) or `at` a time, and returns once a majority has its schedule on
         disk. The receipt has the schedule's random name, for `schedules(topic).cancel`. Its retries schedule nothing twice.
         """
-        return await self.schedules(topic, timeout=timeout).put(secrets.token_hex(16), record, delay=delay, at=at)
+        return await self.schedules(topic, timeout=timeout).put(
+            secrets.token_hex(16), record, delay=delay, at=at
+        )
 
     def schedules(self, topic: str, *, timeout: float = CALL_TIMEOUT) -> Schedules:
         """Puts, gets, lists, cancels and runs the named and recurring schedules of a topic. `timeout`: seconds for each request."""

@@ -20,7 +20,18 @@ import { shareAmongPages } from './page-group.ts'
 import { speakFromPage } from './page-calls.ts'
 
 const SCRIPT = fileURLToPath(new URL('./client-script.js', import.meta.url))
-const NOT_IN_PAGE = ['hard-json', 'keys', 'traces', 'schedules', 'generated', 'table', 'wrong-port', 'broken-stream', 'large-frame', 'lost-response']
+const NOT_IN_PAGE = [
+  'hard-json',
+  'keys',
+  'traces',
+  'schedules',
+  'generated',
+  'table',
+  'wrong-port',
+  'broken-stream',
+  'large-frame',
+  'lost-response',
+]
 const SILENCE_MS = 180_000
 
 /** Chromium: its EventSource, WebSocket and fetch in a page of another origin, the TypeScript client there, and `/docs`. */
