@@ -16,28 +16,27 @@ LINES = '{"host":"a"}\n{"host":"é"}\n'
 async def generated(client: SynodClient, url: str, stub_url: str) -> None:
     await client.create_topic("logs", partitions=1)
     await client.create_topic("logs-copy", partitions=1, config={"origin": "a test"})
-    async with Client(url) as api:
-        lines = await produce_lines.asyncio(
-            "logs", client=api, key="/host", body=File(BytesIO(LINES.encode()))
-        )
+    # Only the blocking functions can send a file.
+    with Client(url) as api:
+        lines = produce_lines.sync("logs", client=api, key="/host", body=File(BytesIO(LINES.encode())))
         assert isinstance(lines, models.LinesReceipt), lines
         same(lines.stored, 2)
-        now = await produce_record.asyncio("logs", client=api, body=File(BytesIO(b"a")))
-        later = await produce_record.asyncio("logs", client=api, body=File(BytesIO(b"a")), delay="1h")
+        now = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")))
+        later = produce_record.sync("logs", client=api, body=File(BytesIO(b"a")), delay="1h")
         same((type(now), type(later)), (models.Receipt, models.ScheduleReceipt))
 
-        segments = await read_copy.asyncio("logs", 0, client=api)
+        segments = read_copy.sync("logs", 0, client=api)
         assert isinstance(segments, File), segments
-        copied = await append_copy.asyncio("logs-copy", 0, client=api, body=segments)
+        copied = append_copy.sync("logs-copy", 0, client=api, body=segments)
         assert isinstance(copied, models.CopyReceipt), copied
         same(copied.next_offset, 3)
 
-        webhook = await put_webhook.asyncio(
+        webhook = put_webhook.sync(
             "logs", "shop", client=api, body=models.WebhookSpec(url=f"{stub_url}/hook")
         )
         assert isinstance(webhook, models.Webhook), webhook
         same(str(webhook.secret)[:6], "whsec_")
-        test = await test_webhook.asyncio("logs", "shop", client=api)
+        test = test_webhook.sync("logs", "shop", client=api)
         assert isinstance(test, models.WebhookTest), test
         same(test.delivered, True)
-        same((await delete_webhook.asyncio_detailed("logs", "shop", client=api)).status_code, 204)
+        same((delete_webhook.sync_detailed("logs", "shop", client=api)).status_code, 204)

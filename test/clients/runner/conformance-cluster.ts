@@ -109,9 +109,10 @@ export class ConformanceCluster implements Deeds {
 
 /** The record has a key, because a compacted topic needs one. */
 async function refused(url: string, topic: string, partition: number): Promise<void> {
-  const { status } = await call(url, `/v1/topics/${topic}/batches`, {
+  const { status, body } = await call(url, `/v1/topics/${topic}/batches`, {
     ...json('POST', { records: [{ partition, key: 'k' }] }, { 'expected-offset': NO_OFFSET }),
     signal: AbortSignal.timeout(PROBE_MS),
   })
-  if (status !== 503) throw new Error(`Partition ${partition} of ${topic} answered ${status}.`)
+  if (status !== 503 && body['code'] !== 'topic-read-only')
+    throw new Error(`Partition ${partition} of ${topic} answered ${status}.`)
 }
