@@ -12,6 +12,7 @@ const PROGRAMS = {
     compaction: ['test/sim/compaction/main', 'the same with a partition that is compacted and erased'],
     keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
     registers: ['test/sim/registers/main', 'the same with latest values and conditional writes'],
+    schedules: ['test/sim/schedules/main', 'the same with records for later, and one wrong clock'],
     transactions: ['test/sim/transactions/main', 'the same with workers that copy an input exactly once'],
   },
   stress: {
@@ -86,6 +87,7 @@ const PROGRAMS = {
     ],
     retained: ['bench/retained', 'whether retained data slows down new writes'],
     retention: ['bench/retention', 'whether retention bounds the use of the disk under full load'],
+    schedules: ['bench/schedules', 'records for later: lateness, a burst, and memory'],
     revocation: ['bench/revocation', 'a key is revoked under load: the last record that it wrote or read'],
     'rolling-restart': ['bench/rolling-restart', 'each broker is stopped and started again under load'],
     scale: ['bench/scale', 'the tables of docs/scale.md'],

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { SCHEDULES_TOPIC } from '../../base/topic.ts'
 import { shellWord } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { readCluster, type ClusterOverview } from '../client/calls.ts'
@@ -177,6 +178,7 @@ function rowOf(name: string, { voters, broker, copy }: RecoveredCopy, atRisk: st
 }
 
 function recordsAtRisk({ topic, nextOffset }: RecoveredCopy & { readonly topic: string }): string {
+  if (topic === SCHEDULES_TOPIC) return 'the latest changes of schedules'
   if (nextOffset !== undefined) return `records from offset ${nextOffset} on`
   return `the latest changes of ${topic === '_synod.transactions' ? 'transactions' : 'consumer groups'}`
 }

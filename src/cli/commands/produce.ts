@@ -1,11 +1,12 @@
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
 import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
+import { schedulePath, storeSchedule, type DueOptions } from '../client/schedules.ts'
 import { inheritedTrace } from '../client/trace.ts'
 import { retrySecondsOption, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -15,7 +16,7 @@ import { recordProgressBar } from '../process/progress-bar.ts'
 import { countText } from '../process/text.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
-export interface ProduceOptions extends ClientOptions {
+export interface ProduceOptions extends ClientOptions, DueOptions {
   readonly key?: string
   readonly keyField?: string
   readonly partition?: number
@@ -34,8 +35,7 @@ const BATCH_RECORDS_MAX = BATCH_LIMITS.countMax
 
 export function addProduce(program: Command, output: Output): void {
   withClientOptions(
-    program
-      .command('produce')
+    withDueOptions(program.command('produce'))
       .description('store each line of standard input as a record')
       .argument('<topic>')
       .option('--key <key>', 'the key of every record')
@@ -58,6 +58,14 @@ export function addProduce(program: Command, output: Output): void {
   })
 }
 
+export function withDueOptions(command: Command): Command {
+  return command
+    .option('--delay <duration>', 'append after this time, such as 30s, 10m, 1h30m or 7d')
+    .addOption(
+      new Option('--at <time>', 'append at this time, such as 2030-01-31T09:00:00Z').conflicts('delay'),
+    )
+}
+
 /** Sends the lines in order, one request at a time. Reports the stored records even if a later line fails. */
 export async function produce(
   topic: string,
@@ -66,6 +74,7 @@ export async function produce(
   output: Output,
 ): Promise<void> {
   const source = new LineSource(input)
+  if ((options.delay ?? options.at) !== undefined) return scheduleLines(topic, options, source, output)
   const stored: Stored = { recordCount: 0, partitions: new Map() }
   const stdin = fstatSync(0)
   const sizeBytes = stdin.isFile() && stdin.size > 0 ? stdin.size : undefined
@@ -75,7 +84,7 @@ export async function produce(
       const lines = await source.take({ ...BATCH_LIMITS, countMax: options.batch })
       if (lines.length === 0) break
       const first = stored.recordCount + 1
-      const records = lines.map((line, index) => recordOf(line, first + index, options))
+      const records = lines.map((line, index) => inputRecordJson(line, first + index, options))
       addReceipts(stored, await send(topic, records, options, output))
       bar?.update(source.bytesRead, { recordCount: stored.recordCount })
     }
@@ -85,11 +94,33 @@ export async function produce(
   }
 }
 
+/** Each line becomes a schedule, and its name is printed. One request at a time keeps the lines in order. */
+async function scheduleLines(
+  topic: string,
+  options: ProduceOptions,
+  source: LineSource,
+  output: Output,
+): Promise<void> {
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  for (let lineNumber = 1; ; lineNumber++) {
+    const [text] = await source.take({ ...BATCH_LIMITS, countMax: 1 })
+    if (text === undefined) return
+    const path = schedulePath(topic, randomBytes(12).toString('hex'))
+    const { receipt, line } = await storeSchedule(
+      cluster,
+      path,
+      inputRecordJson(text, lineNumber, options),
+      options,
+    )
+    output.line(options.json === true ? JSON.stringify(receipt) : line)
+  }
+}
+
 /**
  * Builds the JSON of one record. A JSON line is embedded byte for byte. If it is nested too deeply, it becomes text, as
  * a request body without a content type would.
  */
-function recordOf(line: string, lineNumber: number, options: ProduceOptions): string {
+export function inputRecordJson(line: string, lineNumber: number, options: ProduceOptions): string {
   const isValue = options.text !== true && hasJsonSyntax(Buffer.from(line))
   const parts = [isValue ? `"value":${line}` : `"text":${JSON.stringify(line)}`]
   const key = options.keyField === undefined ? options.key : keyOf(line, options.keyField, lineNumber)

@@ -68,6 +68,10 @@ const COMMANDS: Readonly<
     summary: 'store each input line as a record',
     load: async () => (await light()).addProduce,
   },
+  schedule: {
+    summary: 'put, list, show, run and cancel records for later',
+    load: async () => (await light()).addSchedule,
+  },
   tail: { summary: 'print records as they arrive', load: async () => (await import('./tail.ts')).addTail },
   value: {
     summary: 'get, put, delete and list the latest values of record keys',

@@ -43,6 +43,7 @@ type BrokerRule =
   | 'compaction'
   | 'register'
   | 'transaction'
+  | 'schedule'
 
 /** The guarantees of consumer groups (test/sim/brokers/README.md). */
 export const GROUP_RULES = [

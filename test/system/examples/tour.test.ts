@@ -76,6 +76,21 @@ test('the first commands of docs/backup.md work as written', async (t) => {
   await reader.stop()
 })
 
+test('docs/schedules.md and later.sh work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/schedules.md', 'utf8'), ['sh'])
+  assert.ok(snippets.length >= 4, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  const code = readFileSync('examples/curl/later.sh', 'utf8')
+  await reader.follow({
+    language: 'sh',
+    code,
+    line: 1,
+    shown: '…"outcome":"cancelled"}\nWaiting…"value":{"to":"ada"}}…',
+  })
+  await reader.stop()
+})
+
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
   const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)

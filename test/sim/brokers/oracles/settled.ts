@@ -5,6 +5,7 @@ import type { Configuration } from '../../../../src/consensus/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../../src/base/ids.ts'
 import {
   isInternalTopic,
+  SCHEDULES_TOPIC,
   REPLICATION_FACTOR_DEFAULT,
   replicationFactorOf,
   type Topic,
@@ -159,7 +160,9 @@ export function whyNotIdle(context: BrokersContext): string | undefined {
       if (paxos.deadlineMs !== undefined || paxos.memoryBytes > 0)
         return `g${group} broker ${broker.id}: ${paxos.role}, tick at ${paxos.deadlineMs}, ${paxos.memoryBytes} bytes`
     const sweeps = process.composition.node.metadata.topic('_synod.transactions') === undefined ? 0 : 1
-    const spare = sweeps + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
+    // A broker follows the leadership of each shard of schedules, and its leader waits for the next due time.
+    const shards = process.composition.node.metadata.topic(SCHEDULES_TOPIC)?.partitions.length ?? 0
+    const spare = sweeps + 2 * shards + (changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0)
     if (process.clock.timerCount > TIMERS_MAX + spare)
       return `broker ${broker.id} has ${process.clock.timerCount} timers`
     if (process.store.isSyncing) return `broker ${broker.id} writes`

@@ -1,6 +1,7 @@
 import { test } from 'node:test'
 import { testProducing } from './producing.ts'
 import { testReading } from './reading.ts'
+import { testScheduling } from './scheduling.ts'
 import { startShop } from './shop.ts'
 import { testEverything } from './sweep.ts'
 
@@ -8,5 +9,6 @@ test('grants for record keys, on real brokers', async (t) => {
   const shop = await startShop(t)
   await testProducing(t, shop)
   await testReading(t, shop)
+  await testScheduling(t, shop)
   await testEverything(t, shop)
 })

@@ -1,0 +1,149 @@
+import { text as readText } from 'node:stream/consumers'
+import type { Command } from 'commander'
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
+import { checkedSegment } from '../client/calls.ts'
+import { dataOf, given } from '../client/cluster-client.ts'
+import { withHint } from '../client/errors.ts'
+import { distanceText, dueText, schedulePath, storeSchedule, wholeSeconds } from '../client/schedules.ts'
+import { parseWhole, retrySecondsOption } from '../process/arguments.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { countText, printable, table } from '../process/text.ts'
+import { withClientOptions, type ClientOptions } from './options.ts'
+import { inputRecordJson, withDueOptions, type ProduceOptions } from './produce.ts'
+
+const PATH = '/v1/topics/{topic}/schedules/{schedule}'
+const CELL_LENGTH = 40
+
+type Path = ReturnType<typeof schedulePath>
+
+export function addSchedule(program: Command, output: Output): void {
+  const schedule = program
+    .command('schedule')
+    .description('put, list, show, run and cancel records for later')
+  const named = <Options extends ClientOptions>(
+    name: string,
+    description: string,
+    action: (path: Path, options: Options, output: Output, value?: string) => Promise<void>,
+  ) =>
+    withClientOptions(
+      schedule.command(name).description(description).argument('<topic>').argument('<name>'),
+    ).action(async function (this: Command) {
+      const [topic, scheduleName, value] = this.args as [string, string, string?]
+      await action(schedulePath(topic, scheduleName), this.opts<Options>(), output, value).catch(
+        (error: unknown) => {
+          throw withHint(error, {
+            'schedule-not-found': `To see the schedules: synod schedule list ${topic}`,
+          })
+        },
+      )
+    })
+
+  withDueOptions(named('put', 'create or replace a schedule', put))
+    .argument('[value]', 'JSON or text (default: all of standard input)')
+    .option('--cron <expression>', "append it at each of these times, such as '0 9 * * MON' or @daily")
+    .option('--time-zone <name>', 'the time zone of --cron, such as Europe/Berlin (default: UTC)')
+    .option('--key <key>', 'the key of the record')
+    .option('--partition <number>', 'the partition of the record', parseWhole)
+    .option('--text', 'store the value as text, even if it is valid JSON')
+    .addOption(retrySecondsOption())
+  withClientOptions(
+    schedule.command('list').description('list the schedules of a topic by due time').argument('<topic>'),
+  )
+    .option('--limit <count>', 'show at most this many', parseWhole, 100)
+    .action((topic: string, options: ClientOptions & { limit: number }) => list(topic, options, output))
+  named('show', 'show a schedule with its record', show)
+  named('run', 'make a schedule due now', run)
+  named('cancel', 'cancel a schedule; exits with 1 if that is too late', cancel)
+}
+
+async function put(path: Path, options: ProduceOptions, output: Output, value?: string): Promise<void> {
+  if ((options.delay ?? options.at ?? options.cron) === undefined)
+    throw new CommandError(EXIT.usage, 'The schedule has no time.', {
+      hint: "Add --delay 10m, --at 2030-01-31T09:00:00Z or --cron '0 9 * * MON'.",
+    })
+  if (value === undefined && process.stdin.isTTY) output.note('Type the value. Press Ctrl-D to finish.')
+  const record = inputRecordJson(value ?? (await readText(process.stdin)), 1, options)
+  const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
+  const { receipt, line } = await storeSchedule(cluster, path, record, options)
+  output.line(options.json === true ? JSON.stringify(receipt) : line)
+}
+
+async function list(
+  topic: string,
+  { cluster, json, limit }: ClientOptions & { limit: number },
+  output: Output,
+) {
+  const sources: string[] = []
+  let page: Schemas['ScheduleList'] | undefined
+  do {
+    const query = given({ pageToken: page?.nextPageToken, limit: Math.min(1_000, limit - sources.length) })
+    const params = { path: { topic: checkedSegment(topic) }, query }
+    const text = await dataOf(cluster.api.GET('/v1/topics/{topic}/schedules', { params, parseAs: 'text' }))
+    page = JSON.parse(text) as Schemas['ScheduleList']
+    sources.push(...itemSources(memberSources(text).get('items')!))
+  } while (page.nextPageToken !== undefined && sources.length < limit)
+  if (json === true) sources.forEach((source) => output.line(source))
+  else if (page.total === 0) output.line(`Topic ${topic} has no schedules.`)
+  else output.line(table(['NAME', 'DUE', '', 'REPEATS', 'KEY', 'VALUE'], sources.map(rowOf)))
+  if (page.nextPageToken !== undefined)
+    output.note(
+      `These are the first ${sources.length} of ${countText(page.total, 'schedule')}. --limit shows more.`,
+    )
+  if (page.problem !== undefined)
+    output.note(`Due schedules are waiting, because of ${printable(page.problem)}`)
+}
+
+function rowOf(source: string): string[] {
+  const { name, at, repeats, key, value } = textsOf(source)
+  const cell = (text = '-') => {
+    const line = printable(text.slice(0, 2 * CELL_LENGTH)).replaceAll(/\s+/g, ' ')
+    return line.length > CELL_LENGTH ? `${line.slice(0, CELL_LENGTH - 1)}…` : line
+  }
+  return [name, wholeSeconds(at), distanceText(at), repeats ?? '-', cell(key), cell(value)]
+}
+
+/** A JSON value is taken from the source, because parsing rounds long numbers. A caller that may not read gets none. */
+function textsOf(source: string) {
+  const { name, at, cron, timeZone, headers, partition, ...record } = JSON.parse(
+    source,
+  ) as Schemas['Schedule']
+  const binary = (base64: string | undefined) => base64 && `base64:${base64}`
+  return {
+    name,
+    at,
+    repeats: cron && `${cron} (${timeZone})`,
+    partition: partition?.toString(),
+    key: record.key ?? binary(record.keyBase64),
+    headers: headers && JSON.stringify(headers),
+    value: record.text ?? binary(record.base64) ?? memberSources(source).get('value'),
+  }
+}
+
+async function show(path: Path, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const source = await dataOf(cluster.api.GET(PATH, { params: { path }, parseAs: 'text' }))
+  if (json === true) return output.line(source)
+  const { name, at, ...rest } = textsOf(source)
+  output.line(`Schedule ${name} of ${path.topic} is due ${dueText(at)}.`)
+  for (const [label, text] of Object.entries(rest))
+    if (text !== undefined) output.line(`${label.padEnd(10)} ${printable(text)}`)
+}
+
+async function run(path: Path, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const receipt = await dataOf(cluster.api.POST(`${PATH}/run`, { params: { path } }))
+  output.line(
+    json === true ? JSON.stringify(receipt) : `Schedule ${path.schedule} of ${path.topic} is due now.`,
+  )
+}
+
+async function cancel(path: Path, { cluster, json }: ClientOptions, output: Output): Promise<void> {
+  const ended = await dataOf(cluster.api.DELETE(PATH, { params: { path } }))
+  if (json === true) output.line(JSON.stringify(ended))
+  if (ended.outcome === 'too-late')
+    throw new CommandError(
+      EXIT.refused,
+      `It is too late: the record of schedule ${path.schedule} has been appended.`,
+    )
+  if (json !== true) output.line(`Cancelled schedule ${path.schedule} of ${path.topic}.`)
+}

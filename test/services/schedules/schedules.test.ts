@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
+import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
+import { SCHEDULE_LIMITS, type ScheduleTiming } from '../../../src/services/schedules/port/schedules.ts'
+import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
+import { TestCluster, textRecord } from '../../support/cluster.ts'
+import { upTo } from '../../support/lists.ts'
+import { BY_OPERATOR } from '../../support/operator.ts'
+
+const HOLDER = { group: 'test', caller: '', isAdmin: false }
+const MINUTE_MS = 60_000
+
+async function scene(t: TestContext) {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic()
+  const any = () => cluster.brokers[0]!
+  const ports = () => cluster.ports(any().node.self.broker)
+  const put = (name: string, timing: ScheduleTiming, { to = topic, holder = HOLDER, value = name } = {}) => {
+    const record = encodeScheduled({ ...textRecord(value), form: 'text', partition: undefined })
+    const request = { name, ...timing, record, requestId: name, mayReplace: true }
+    return cluster.finish(ports().schedules.put(to, request, holder))
+  }
+  return {
+    cluster,
+    topic,
+    put,
+    ports,
+    node: () => any().node,
+    list: (of = topic) => cluster.finish(ports().schedules.list(of, { from: [0, 0], limit: 10 }, HOLDER)),
+    async values(of: Topic = topic): Promise<string[]> {
+      const bounds = { fromOffset: 0, recordsMax: 100, bytesMax: 1e6, waitMs: 0, signal: undefined }
+      const reading = ports().log.read({
+        topic: of,
+        partition: 0,
+        ...bounds,
+        freshness: { consistency: 'leader' },
+      })
+      const { batches } = await cluster.finish(reading)
+      return batches.flatMap(({ records }) => records.map(({ value }) => Buffer.from(value).toString()))
+    },
+  }
+}
+
+test('after an outage, each record is appended once, and a recurring one makes up for one turn', async (t) => {
+  const { cluster, put, values, list, node } = await scene(t)
+  await put('each minute', { delayMs: 5_000, recurrence: { cron: '* * * * *', timeZone: 'UTC' } })
+  await put('once', { delayMs: 10_000 })
+  for (const id of cluster.ids) await cluster.kill(id)
+  await cluster.pass(60 * MINUTE_MS)
+  await Promise.all(cluster.ids.map((id) => cluster.open(id)))
+  await cluster.allReady()
+  await cluster.pass(3_000)
+  assert.deepEqual(await values(), ['each minute', 'once'])
+  const { dueMs } = (await list()).items[0]!
+  await cluster.pass(dueMs - node().wallMs() + 1_000)
+  assert.deepEqual(await values(), ['each minute', 'once', 'each minute'])
+})
+
+test('a new leader aborts the firing that its predecessor left open, long before its timeout', async (t) => {
+  const { cluster, put, values, node } = await scene(t)
+  await put('a', { delayMs: 1_000 })
+  const write = t.mock.method(ShardLog.prototype, 'write', () => new Promise(() => {}))
+  await cluster.until(() => assert.equal(write.mock.callCount(), 1))
+  write.mock.restore()
+  const shards = node().metadata.topic(SCHEDULES_TOPIC)!
+  const { partition } = shards.partitions.find(({ group }) => node().registry.partition(group)!.logEnd! > 0)!
+  await cluster.kill(cluster.leaderOf(shards, partition))
+  await cluster.pass(2_500)
+  assert.deepEqual(await values(), ['a'])
+})
+
+test('a topic without a majority delays no other, and its broker reports it', async (t) => {
+  const { cluster, put, values, list, ports } = await scene(t)
+  const spec = {
+    partitions: 1,
+    replicationFactor: undefined,
+    config: {},
+    replicas: [[cluster.broker(3).node.self.broker]],
+  }
+  const { topic: lonely } = await cluster.finish(ports().topics.create('lonely', spec, BY_OPERATOR))
+  const others: Topic[] = []
+  // Some of them share its shard.
+  for (const at of upTo(6)) others.push(await cluster.topic(`other${at}`))
+  await put('a', { delayMs: 3_000 }, { to: lonely })
+  for (const to of others) await put('b', { delayMs: 4_000 }, { to })
+  await cluster.kill(3)
+  await cluster.pass(4_500)
+  for (const other of others) assert.deepEqual(await values(other), ['b'])
+  const conditions = () => cluster.brokers.flatMap(({ node }) => node.conditions.current())
+  await cluster.until(
+    () => assert.ok(conditions().some(({ message }) => message.includes("of topic 'lonely'"))),
+    { withinMs: MINUTE_MS },
+  )
+  assert.match((await list(lonely)).problem!, /^no-(leader|quorum): /)
+  await cluster.open(3)
+  await cluster.until(() => assert.ok(conditions().every(({ name }) => name !== 'schedules-waiting')), {
+    withinMs: MINUTE_MS,
+  })
+  assert.deepEqual(await values(lonely), ['a'])
+})
+
+test('when most clocks jump back, nothing fires by their old setting', async (t) => {
+  const { cluster, put, values, list } = await scene(t)
+  await put('a', { delayMs: 3_000 })
+  for (const id of cluster.others(1)) cluster.wallOffsetMs.set(id, -MINUTE_MS)
+  await cluster.pass(4_000)
+  assert.deepEqual(await values(), [])
+  assert.match((await list()).problem!, /^clocks-disagree: /)
+  await assert.rejects(put('b', { delayMs: 0 }), { code: 'clocks-disagree' })
+  cluster.wallOffsetMs.clear()
+  await cluster.pass(2_000)
+  assert.deepEqual(await values(), ['a'])
+})
+
+test('a caller that has used up its room leaves some for the next, and gets it back', async (t) => {
+  const { roomBytes } = SCHEDULE_LIMITS
+  t.after(() => Object.assign(SCHEDULE_LIMITS, { roomBytes }))
+  SCHEDULE_LIMITS.roomBytes = 100_000
+  const { cluster, topic, put, ports } = await scene(t)
+  const [later, large] = [{ delayMs: MINUTE_MS }, { value: 'x'.repeat(30_000) }]
+  for (const name of ['a', 'b']) await put(name, later, large)
+  await assert.rejects(put('c', later, large), { code: 'too-many-schedules' })
+  await put('small', later, { holder: { ...HOLDER, group: 'other' } })
+  await cluster.finish(ports().schedules.cancel(topic, { name: 'a', keys: undefined }, HOLDER))
+  await put('c', later, large)
+})
