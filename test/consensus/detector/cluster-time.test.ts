@@ -80,3 +80,16 @@ test('if most clocks are right, a correction never makes the time worse, whichev
     }),
   )
 })
+
+test('the agreed time never runs ahead of a majority, also if that has jumped back or is not heard', () => {
+  assert.equal(open(900, [0, 0]).time.agreed().earliestMs, START_MS + 50)
+  assert.equal(open(-HOUR_MS, [0, 0]).time.agreed().nowMs, START_MS + 50)
+  assert.deepEqual(open(HOUR_MS, [0, 0], [true, false]).time.agreed(), {
+    earliestMs: START_MS + 50,
+    latestMs: START_MS + 50 + HOUR_MS,
+    nowMs: undefined,
+  })
+  const { time } = open(0, [0, 0])
+  for (const peer of [2, 3]) time.heard(brokerId(peer), START_MS + 50, 0, -HOUR_MS)
+  assert.equal(time.agreed().earliestMs, START_MS + 50 - HOUR_MS)
+})

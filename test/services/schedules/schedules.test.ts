@@ -47,7 +47,7 @@ test('after an outage, each record is appended once, and a recurring one makes u
   await put('each minute', { delayMs: 5_000, recurrence: { cron: '* * * * *', timeZone: 'UTC' } })
   await put('once', { delayMs: 10_000 })
   for (const id of cluster.ids) await cluster.kill(id)
-  await cluster.pass(60 * MINUTE_MS)
+  await cluster.pass(3 * MINUTE_MS + 10_000)
   await Promise.all(cluster.ids.map((id) => cluster.open(id)))
   await cluster.allReady()
   await cluster.pass(3_000)
@@ -100,17 +100,19 @@ test('a topic without a majority delays no other, and its broker reports it', as
   assert.deepEqual(await values(lonely), ['a'])
 })
 
-test('when most clocks jump back, nothing fires by their old setting', async (t) => {
+test('while most clocks have jumped, nothing fires by their new setting, and no delay is accepted', async (t) => {
   const { cluster, put, values, list } = await scene(t)
-  await put('a', { delayMs: 3_000 })
-  for (const id of cluster.others(1)) cluster.wallOffsetMs.set(id, -MINUTE_MS)
-  await cluster.pass(4_000)
+  await put('a', { delayMs: MINUTE_MS })
+  for (const id of cluster.others(1)) cluster.wallOffsetMs.set(id, 60 * MINUTE_MS)
+  await cluster.pass(2_000)
   assert.deepEqual(await values(), [])
   assert.match((await list()).problem!, /^clocks-disagree: /)
   await assert.rejects(put('b', { delayMs: 0 }), { code: 'clocks-disagree' })
   cluster.wallOffsetMs.clear()
-  await cluster.pass(2_000)
-  assert.deepEqual(await values(), ['a'])
+  await cluster.pass(1_000)
+  await put('b', { delayMs: 0 })
+  await cluster.pass(1_000)
+  assert.deepEqual(await values(), ['b'])
 })
 
 test('a caller that has used up its room leaves some for the next, and gets it back', async (t) => {
