@@ -148,7 +148,7 @@ export class SchedulesWorkload implements Workload {
         : (await this.#put(`${name} again`, 100, { name, mayReplace: true })).outcome
     this.#demand(outcome !== undefined, `the end of ${name} is forgotten`)
     if (outcome === 'too-late') this.statistics['cancelled too late']++
-    // The first response was lost, and only that one told whether the old record was still there.
+    // The first response was lost, and only that one reported whether the old record was still there.
     if (outcome === 'duplicate') promised.counts = [0, 1]
     if (outcome !== 'cancelled' && outcome !== 'replaced') return
     promised.counts = [0]
