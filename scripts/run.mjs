@@ -87,7 +87,7 @@ const PROGRAMS = {
     ],
     retained: ['bench/retained', 'whether retained data slows down new writes'],
     retention: ['bench/retention', 'whether retention bounds the use of the disk under full load'],
-    schedules: ['bench/schedules', 'records for later: lateness, a burst, and memory'],
+    schedules: ['bench/schedules/main', 'records for later: lateness, a burst, and memory'],
     revocation: ['bench/revocation', 'a key is revoked under load: the last record that it wrote or read'],
     'rolling-restart': ['bench/rolling-restart', 'each broker is stopped and started again under load'],
     scale: ['bench/scale', 'the tables of docs/scale.md'],

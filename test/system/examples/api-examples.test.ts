@@ -34,7 +34,15 @@ const REFUSED: Readonly<Record<string, number>> = {
 /** These run first, because other examples depend on them. */
 const FIRST = ['createTopic', 'moveReplicas', 'createGroup', 'putValue', 'putSchedule']
 /** These run last, because they are destructive. */
-const LAST = ['deleteWebhook', 'deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
+const LAST = [
+  'cancelSchedule',
+  'deleteWebhook',
+  'deleteGroup',
+  'drainBroker',
+  'undrainBroker',
+  'removeBroker',
+  'deleteTopic',
+]
 /** These run after all others, because the first key closes the cluster. */
 const WITH_KEY = [
   'createKey',

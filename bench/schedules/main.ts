@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { GroupId } from '../src/base/ids.ts'
-import { ScheduleTable } from '../src/services/schedules/schedule-table.ts'
-import { within } from '../test/support/eventually.ts'
-import { upTo } from '../test/support/lists.ts'
-import { call, createTopic, produce } from '../test/system/api.ts'
-import { httpLoad, produceLoad, quantile } from './support/http-load.ts'
-import { quantities } from './support/options.ts'
-import { withCluster } from './support/run.ts'
+import type { GroupId } from '../../src/base/ids.ts'
+import { ScheduleTable } from '../../src/services/schedules/schedule-table.ts'
+import { within } from '../../test/support/eventually.ts'
+import { upTo } from '../../test/support/lists.ts'
+import { call, createTopic, produce } from '../../test/system/api.ts'
+import { httpLoad, produceLoad, quantile } from '../support/http-load.ts'
+import { quantities } from '../support/options.ts'
+import { withCluster } from '../support/run.ts'
 
 /**
  * How late are scheduled records on an idle cluster, how fast does a burst arrive, and what does a leader hold in memory?
