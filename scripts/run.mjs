@@ -9,6 +9,7 @@ const PROGRAMS = {
     core: ['test/sim/core/main', 'Paxos, replicas and storage under faults that a seed chooses'],
     brokers: ['test/sim/brokers/main', 'whole brokers, with producers, readers and an operator'],
     groups: ['test/sim/groups/main', 'the same with consumer groups and their workers'],
+    copies: ['test/sim/copies/main', 'the same with a partition that is being restored'],
     compaction: ['test/sim/compaction/main', 'the same with a partition that is compacted and erased'],
     keys: ['test/sim/keys/main', 'the same with keys that are created and revoked'],
     registers: ['test/sim/registers/main', 'the same with latest values and conditional writes'],

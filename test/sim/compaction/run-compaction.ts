@@ -55,8 +55,8 @@ export async function runCompaction(
   }
 }
 
-/** Kills some leaders just after they have proposed a step of a round. Returns a function that ends this. */
-function crashInSteps(context: BrokersContext, random: Random, injected: Set<string>): () => void {
+/** Kills some leaders just after they have proposed a step of a round, or a segment. Returns a function that ends this. */
+export function crashInSteps(context: BrokersContext, random: Random, injected: Set<string>): () => void {
   const rate = random.pick([0, 0.05, 0.2])
   return replaced(
     Replica.prototype,

@@ -41,6 +41,7 @@ type BrokerRule =
   | 'answer'
   | 'revocation'
   | 'compaction'
+  | 'copy'
   | 'register'
   | 'transaction'
   | 'schedule'
