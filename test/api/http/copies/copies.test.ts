@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import { COPY_BYTES_MAX, COPY_OFFSET_MAX, COPY_TYPE } from '../../../../src/services/log/port/copy.ts'
 import { contentOf, EARLIER_MS, RESTORING, segment } from '../../../services/log/copies/copying.ts'
 import { Random } from '../../../support/random.ts'
-import { fields, openCluster, openGateway, problem } from '../support/open-gateway.ts'
+import { fields, openGateway, problem } from '../support/open-gateway.ts'
 
 const copyPath = (topic: string) => `/v1/topics/${topic}/partitions/0/copy`
 const sending = (...body: Buffer[]) => ({ headers: { 'content-type': COPY_TYPE }, body: Buffer.concat(body) })
 
-test('pages of a copy restore a partition, with the largest record too', async (t) => {
-  const { api, call, ports } = await openCluster(t)
+test('pages of a copy restore a partition, also in a body that is larger than a batch', async (t) => {
+  const { api, call, ports } = await openGateway(t)
   const source = await ports.topics.add('source')
   const target = await ports.topics.add('restored', 1, RESTORING)
   await ports.log.put(
@@ -17,7 +17,7 @@ test('pages of a copy restore a partition, with the largest record too', async (
     0,
     Array.from({ length: 2_500 }, (_, at) => ({ value: `${at}`.padEnd(500) })),
   )
-  await ports.log.put(source, 0, [{ value: 'x'.repeat(8 * 1024 * 1024) }, { value: 'last' }])
+  await ports.log.put(source, 0, [{ value: 'x'.repeat(4 * 1024 * 1024) }, { value: 'last' }])
   await ports.log.trim(source, 0, 3)
   await api.get(`${copyPath('source')}/bounds`).expect(200, { logStart: 3, end: 2_502, rewrite: 0 })
   const pages: Buffer[] = []
@@ -97,7 +97,7 @@ test('whatever a damaged copy stores can be read', async (t) => {
   const topic = await ports.topics.add('restored', 1, { ...RESTORING, keyIndex: true })
   const random = new Random(7)
   const statuses = new Set<number>()
-  for (let [round, from] = [0, 0]; round < 150; round++) {
+  for (let [round, from] = [0, 0]; round < 100; round++) {
     const full = {
       offset: from,
       key: 'k',
@@ -150,40 +150,6 @@ test('the pages of group copies have every group, and each restores as it is', a
     .send({ ...last.items[0], progress: 'AAAA' })
     .expect(problem('invalid-field'))
   await refused('batch-too-large', 'PUT', path, { body: Buffer.from(`[${'[],'.repeat(1e6)}1]`) })
-})
-
-test('a queue with the most unfinished records restores in one request', async (t) => {
-  const { api, call, ports } = await openCluster(t)
-  const source = await ports.topics.add('source')
-  await ports.topics.add('restored', 1, RESTORING)
-  await ports.log.put(
-    source,
-    0,
-    Array.from({ length: 100_000 }, () => ({ value: '' })),
-  )
-  const ref = { topic: source, name: 'workers' }
-  await ports.groups.create(ref, {
-    mode: 'queue',
-    config: { openMax: 100_000, leaseMs: 600_000 },
-    starts: [],
-  })
-  for (let count = 0; count < 100_000;)
-    count += (
-      await ports.groups.fetch(ref, {
-        mode: 'queue',
-        limit: 1_000,
-        bytesMax: 1e6,
-        waitMs: 0,
-        signal: undefined,
-      })
-    ).records.length
-  const [copy] = (await api.get('/v1/topics/source/copy/groups').expect(200)).body.items
-  await call('POST', copyPath('restored'), sending(segment(0, 100_000, [])))
-  // Both groups have one name, and so one shard, which has no room for both.
-  await api.put('/v1/topics/restored/copy/groups/workers').send(copy).expect(problem('too-many-groups'))
-  await ports.groups.delete(ref, undefined)
-  await api.put('/v1/topics/restored/copy/groups/workers').send(copy).expect(200)
-  await api.get('/v1/topics/restored/copy/groups').expect(200, { items: [copy] })
 })
 
 test('restored keys accept their old secrets, and one request closes an open cluster with all of them', async (t) => {

@@ -255,3 +255,9 @@ test('with LogAppendTime, the time of the append replaces the timestamps', async
     ],
   )
 })
+
+test('a topic that is being restored rejects a produce', async () => {
+  const topic = await cluster.topic('restoring', 1, { origin: 'a backup' })
+  const { responses } = await client.call('Produce', produceRequest(topic, recordBatch(['early'])), 9)
+  assert.equal(responses[0]!.partitionResponses[0]!.errorCode, KAFKA_ERROR.POLICY_VIOLATION)
+})

@@ -154,3 +154,17 @@ test('damaged progress is rejected or harmless, and never stops a shard', async 
   }
   assert.deepEqual(outcomes, new Set(['restored', 'invalid-field']))
 })
+
+test('a queue with the most unfinished records restores in one step, if its shard has room', async (t) => {
+  const { cluster, groups, from, to, fetch } = await withRecords(t, Array<string>(100_000).fill(''))
+  await cluster.finish(
+    groups.create(from, { mode: 'queue', config: { openMax: 100_000, leaseMs: 600_000 }, starts: [] }),
+  )
+  for (let count = 0; count < 100_000;) count += (await fetch(from, 1_000)).offsets.length
+  const { groups: remote } = cluster.ports(2)
+  const copy = await cluster.finish(remote.copyOf(from))
+  await cluster.refused(groups.restore(to, copy), 'too-many-groups')
+  await cluster.finish(groups.delete(from, undefined))
+  await cluster.finish(remote.restore(to, copy))
+  assert.ok((await cluster.finish(groups.copyOf(to))).progress === copy.progress)
+})

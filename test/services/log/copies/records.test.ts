@@ -293,3 +293,10 @@ test('a copy is complete and has no duplicate, whenever its leader is killed or 
   for (const id of cluster.ids)
     assert.deepEqual((await cluster.finish(contentOf(cluster.ports(id), topic, 100))).offsets, expected)
 })
+
+test('the largest record passes between brokers in both directions', async (t) => {
+  const { cluster, topic, ports, restore } = await withTarget(t)
+  const body = segment(0, 1, [{ offset: 0, value: Buffer.alloc(8 * 1024 * 1024, 'x') }])
+  await restore(body)
+  assert.ok((await cluster.finish(pagesOf(ports, topic))).pages[0]!.equals(body))
+})
