@@ -6,6 +6,8 @@ import { encodeSegment, recordsOfSegment } from '../../../src/services/log/recor
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
 import { wrapping } from '../groups/mutants/mutant.ts'
 
+/** The row of `PartitionTransactions.gapsBelow`. */
+const GAPS_TAG = 11
 const swarm = { ...FAST_IO, brokerCount: 3, isFormedFirst: true }
 
 export const COPY_MUTANTS: readonly BrokersMutant[] = [
@@ -42,7 +44,7 @@ export const COPY_MUTANTS: readonly BrokersMutant[] = [
       'restore',
       (restore) => (rows, applied) =>
         restore(
-          rows.filter(({ key }) => key[0] !== 14),
+          rows.filter(({ key }) => key[0] !== GAPS_TAG),
           applied,
         ),
     ),

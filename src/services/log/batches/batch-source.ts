@@ -144,8 +144,8 @@ export class ReplicaBatches {
   }
 
   /** Call this for each entry that took offsets, in the order of the log. */
-  add(entry: Entry, baseOffset: number): void {
-    if (hasParts(entry.body)) {
+  add(entry: Entry, baseOffset: number, hasParts = isOversized(entry.body)): void {
+    if (hasParts) {
       for (const part of partsOf(entry, baseOffset)) this.#cache.add(this.#tail, part)
       return
     }
@@ -313,7 +313,7 @@ export class ReplicaBatches {
       // A slot without a location added no records.
       const baseOffset = offsets.get(entry.slot)
       if (baseOffset === undefined) continue
-      if (hasParts(entry.body))
+      if (isOversized(entry.body) || isCompactionStep(entry.body))
         batches.push(...partsOf(entry, baseOffset).filter(({ endOffset }) => endOffset > offset))
       else batches.push(this.#tail.find(baseOffset) ?? batchOf(entry, entry.body, baseOffset))
     }
@@ -334,11 +334,6 @@ export function recordUnavailable(record: string): SynodError {
 
 function batchOf(entry: Entry, body: Uint8Array, baseOffset: number): CommittedBatch {
   return committedBatch(body, baseOffset, { slot: entry.slot, ballot: formatBallot(entry.origin) })
-}
-
-/** For an entry that took offsets. */
-function hasParts(body: Uint8Array): boolean {
-  return isOversized(body) || isCompactionStep(body)
 }
 
 function partsOf(entry: Entry, baseOffset: number): CommittedBatch[] {

@@ -48,9 +48,15 @@ export class PartitionTransactions {
   firstOpenOffset = Infinity
   #hasChanges = false
 
-  /** From this offset on, there is neither a marker nor an aborted record. */
+  /** From this offset on, there is no marker, no aborted record, and no gap of a restore. */
   get gapsBelow(): number {
     return this.#gapsBelow.value
+  }
+
+  /** Readers skip the gaps of a restore like markers. */
+  addGapsBelow(offset: number): void {
+    this.#gapsBelow.raise(offset)
+    this.#hasChanges = true
   }
 
   get abortedCount(): number {

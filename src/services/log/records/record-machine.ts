@@ -56,7 +56,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   readonly #shownFrom = new RisingOffset(3)
   readonly #hiddenBelow = new RisingOffset(7)
   readonly #restoredBelow = new RisingOffset(13)
-  readonly #restoredGapsBelow = new RisingOffset(14)
   #location: BatchLocation | undefined
   #hasChanges = false
 
@@ -102,11 +101,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   /** Below this offset, the records of one entry may have different times. */
   get restoredBelow(): number {
     return this.#restoredBelow.value
-  }
-
-  /** From this offset on, neither transactions nor a restore have left gaps. */
-  get gapsBelow(): number {
-    return Math.max(this.transactions.gapsBelow, this.#restoredGapsBelow.value)
   }
 
   get producerCount(): number {
@@ -160,7 +154,9 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     const batch = batchOf(entry)
     if (batch === undefined) return CONTROL
     const beforeMs = this.#lastAppendedAtMs
-    const appendedAtMs = this.#advanceTime(batch.appendedAtMs)
+    const appendedAtMs = nextAppendTime(beforeMs, batch.appendedAtMs)
+    if (appendedAtMs < beforeMs) this.#stepBack(appendedAtMs)
+    this.#lastAppendedAtMs = appendedAtMs
     if (this.#keys.size > 0) {
       this.#keys.forgetAged(appendedAtMs)
       this.#hasChanges = true
@@ -190,13 +186,9 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
   }
 
-  #advanceTime(clockMs: number): number {
-    const appendedAtMs = nextAppendTime(this.#lastAppendedAtMs, clockMs)
-    if (appendedAtMs < this.#lastAppendedAtMs) {
-      this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs: appendedAtMs })
-      this.#hasChanges = true
-    }
-    return (this.#lastAppendedAtMs = appendedAtMs)
+  #stepBack(toMs: number): void {
+    this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs })
+    this.#hasChanges = true
   }
 
   /** The location covers the segment's whole range, and has the time of its latest record. */
@@ -206,11 +198,13 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     const { from, next, stamps } = segment
     if (from !== this.#nextOffset) return { kind: 'offset-mismatch', highWatermark: this.#nextOffset }
     const beforeMs = this.#lastAppendedAtMs
-    const appendedAtMs = this.#advanceTime(segment.lastMs ?? beforeMs)
+    const appendedAtMs = nextAppendTime(beforeMs, segment.lastMs ?? beforeMs)
+    if (appendedAtMs < beforeMs) this.#stepBack(appendedAtMs)
+    this.#lastAppendedAtMs = appendedAtMs
     this.#nextOffset = next
     this.#location = { slot, baseOffset: from, recordCount: next - from, appendedAtMs }
     this.#restoredBelow.raise(next)
-    if (segment.recordCount < next - from) this.#restoredGapsBelow.raise(next)
+    if (segment.recordCount < next - from) this.transactions.addGapsBelow(next)
     if (stamps !== undefined)
       this.stretches.add({ from, end: next, bytes: stored.length, ...stamps }, beforeMs)
     else if (segment.recordCount === 0) this.stretches.passOver(from, next)
@@ -295,7 +289,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       ...this.transactions.takeRows(),
       ...this.stretches.takeRows(),
       ...this.#restoredBelow.takeRows(),
-      ...this.#restoredGapsBelow.takeRows(),
     ]
   }
 
@@ -310,7 +303,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       ...this.transactions.allRows(),
       this.stretches.allRows(),
       this.#restoredBelow.allRows(),
-      this.#restoredGapsBelow.allRows(),
     )
   }
 
@@ -320,7 +312,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#keys.restore(rows)
     this.timeSteps.restore(rows)
     this.rounds.restore(rows)
-    const offsets = [this.#shownFrom, this.#hiddenBelow, this.#restoredBelow, this.#restoredGapsBelow]
+    const offsets = [this.#shownFrom, this.#hiddenBelow, this.#restoredBelow]
     for (const part of [...offsets, this.transactions, this.stretches]) part.restore(rows)
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset

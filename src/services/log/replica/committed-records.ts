@@ -131,8 +131,8 @@ export class CommittedRecords {
   }
 
   #shownPart(found: Found, from: number, limits: ShownLimits): Found {
-    const { machine } = this.#parts
-    if (machine.transactions.firstOpenOffset >= found.nextOffset && machine.gapsBelow <= from) return found
+    const { firstOpenOffset, gapsBelow } = this.#parts.machine.transactions
+    if (firstOpenOffset >= found.nextOffset && gapsBelow <= from) return found
     return {
       batches: found.batches.filter((batch) => this.isShown(batch, limits.isUncommitted)),
       nextOffset: Math.max(from, Math.min(found.nextOffset, this.#endFor(limits))),

@@ -83,6 +83,7 @@ export class Partition implements HostedGroup, Participant {
   readonly #lateCheckpoints: LateCheckpoints
   readonly #compactor: Compactor
   readonly #ownLag: OwnLag
+  /** As `cleanupOf` gives it. */
   #config: TopicConfig
   #rates: RateHistory
   #stampedMs: number
@@ -93,7 +94,7 @@ export class Partition implements HostedGroup, Participant {
     this.#self = options.self.broker
     const { host, batches, time, config, applied, replays, rounds, disk, logger } = options
     this.#shared = { host, time, configureKeys: options.configureKeys }
-    this.#config = config
+    this.#config = cleanupOf(config)
     const machine = (this.#machine = new RecordMachine(config))
     this.#records = new CommittedRecords(this.group, batches, {
       machine,
@@ -134,7 +135,7 @@ export class Partition implements HostedGroup, Participant {
       offsetAt: (timeMs: number) => this.#records.offsetAt(timeMs),
       offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
     }
-    this.#trimming = new Trimming({ ...own, config: cleanupOf(config), clock, time, search })
+    this.#trimming = new Trimming({ ...own, config: this.#config, clock, time, search })
     this.#lateCheckpoints = new LateCheckpoints({
       ...own,
       host,
@@ -150,7 +151,7 @@ export class Partition implements HostedGroup, Participant {
       logger,
       turns: rounds,
       records: this.#records,
-      config: () => cleanupOf(this.#config),
+      config: () => this.#config,
       hide: (beforeOffset, timeoutMs) => this.#trimming.hide(beforeOffset, timeoutMs),
     })
     options.configureKeys?.(this, config)
@@ -168,7 +169,7 @@ export class Partition implements HostedGroup, Participant {
 
   /** From this offset on, only compaction and erasure have left gaps. */
   get gapsBelow(): number {
-    return this.#machine.gapsBelow
+    return this.#machine.transactions.gapsBelow
   }
 
   get isRestoring(): boolean {
@@ -206,9 +207,9 @@ export class Partition implements HostedGroup, Participant {
   configure(config: TopicConfig): void {
     this.replica.paxos.configure(tuningOf(config))
     this.#ownLag.configure(tuningOf(config))
-    this.#trimming.configure(cleanupOf(config))
+    this.#config = cleanupOf(config)
+    this.#trimming.configure(this.#config)
     this.#shared.configureKeys?.(this, config)
-    this.#config = config
     this.replica.wake()
   }
 
@@ -356,7 +357,7 @@ export class Partition implements HostedGroup, Participant {
   #stamp(body: Uint8Array): void {
     if (isCompactionStep(body)) return
     // A marker must not move the time past the records that a restore has yet to bring.
-    if (this.isRestoring) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
+    if (this.#config.origin !== null) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
       nextAppendTime(this.#stampedMs, nowMs),
@@ -367,7 +368,8 @@ export class Partition implements HostedGroup, Participant {
 
   #applied(entry: Entry, result: AppliedBatch): void {
     this.keys?.applied(entry, result)
-    if ((result.kind === 'marked' || result.kind === 'restored') && result.baseOffset !== undefined)
+    if (result.kind === 'restored') this.#batches.add(entry, result.baseOffset, true)
+    if (result.kind === 'marked' && result.baseOffset !== undefined)
       this.#batches.add(entry, result.baseOffset)
     if (result.kind !== 'appended') return
     this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
