@@ -71,9 +71,10 @@ curl -s 'localhost:8080/v1/topics/logs/partitions/0/records?from=latest'\n`
 test('the first commands of docs/backup.md and docs/copies.md work as written', async (t) => {
   const snippets = snippetsOf(readFileSync('docs/backup.md', 'utf8'))
   assert.match(snippets[0]?.shown ?? '', /the first order/)
-  snippets.push(...snippetsOf(readFileSync('docs/copies.md', 'utf8')))
+  const byHand = snippetsOf(readFileSync('docs/copies.md', 'utf8'))
   const reader = new Reader(t)
-  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets, ...byHand])
+    await reader.follow(snippet)
   await reader.stop()
 })
 
