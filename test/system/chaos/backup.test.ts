@@ -154,7 +154,9 @@ test('a backup under load and kills restores into a larger cluster, where worker
       : each,
   )
   const producingAgain = load(restored, continued, { later: { Producer: KeyProducer, count: 2 } })
-  await producingAgain.storeMore(20).finally(() => producingAgain.stop())
+  t.after(() => producingAgain.stop())
+  await producingAgain.storeMore(20)
+  await producingAgain.stop()
   const reads = await finalReads(restored, 'continued')
   const verdict = checkHistory([...continued, ...reads])
   assert.deepEqual(verdict.anomalies, new Map())
