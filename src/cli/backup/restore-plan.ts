@@ -41,6 +41,8 @@ export interface PlannedTopic {
 export interface RestorePlan {
   /** The setting `origin` of the topics until they are complete. It identifies this restore. */
   readonly origin: string
+  /** The options that choose the same backup and time again later. */
+  readonly options: string
   readonly until: string | undefined
   /** The last one is created last and finished last. */
   readonly topics: readonly PlannedTopic[]
@@ -57,7 +59,8 @@ export async function planRestore(
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
-  const origin = `backup ${backup.id} ${sha256Of(identity).slice(0, 8)}`
+  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}`
+  const origin = `restore ${options} (${sha256Of(identity).slice(0, 8)})`
   const origins = new Map((await listTopics(job.cluster)).map(({ name, config }) => [name, config.origin]))
   const states = statesOf(
     saved.map(({ name }) => nameOf(name)),
@@ -89,7 +92,7 @@ export async function planRestore(
     return { saved: topic, name: nameOf(topic.name), replicationFactor, config, state: states[index]! }
   })
   warnOfDifferences(job, topics, backup, wishes)
-  return { origin, until, topics, nameOf }
+  return { origin, options, until, topics, nameOf }
 }
 
 function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, string>): void {
@@ -115,7 +118,7 @@ function statesOf(
   const foreign = names.filter((name) => ![undefined, null, origin].includes(origins.get(name)))
   if (foreign.length > 0)
     throw new CommandError(EXIT.refused, `Another restore has begun to fill ${namesText(foreign)}.`, {
-      hint: `To finish it, repeat its options with --backup ${origins.get(foreign[0]!)!.split(' ')[1]}. To give it up, delete its topics.`,
+      hint: `To finish it, repeat its options, with ${/--.*(?= \()/.exec(origins.get(foreign[0]!)!)?.[0] ?? 'the same backup'}. To give it up, delete its topics.`,
     })
   const taken = areAllCreated ? [] : names.filter((name) => origins.get(name) === null)
   if (taken.length > 0)
@@ -123,7 +126,7 @@ function statesOf(
       EXIT.refused,
       `The cluster already has ${namesText(taken)}, so nothing was restored.`,
       {
-        hint: `A restore never overwrites a topic. Delete it first, choose others with --topics, or add: --rename ${taken[0]}=${taken[0]}-restored`,
+        hint: `A restore never overwrites a topic. Delete it first, choose others with --topics, or add --rename ${taken[0]}=NAME.`,
       },
     )
   return names.map((name) =>

@@ -10,6 +10,8 @@ export function progressBar(format: string, total: number): SingleBar | undefine
     clearOnComplete: true,
     linewrap: true,
     barsize: 24,
+    // A short window makes the remaining time jump.
+    etaBuffer: 200,
     barCompleteChar: '█',
     barIncompleteChar: '░',
   })

@@ -108,7 +108,10 @@ test('a restore continues after an interruption at any of its writes', async (t)
     fresh.proxy.fault = () => {}
     if (stopCount === 2) {
       await assert.rejects(fresh.put('a', { text: 'too early' }), /origin|restor/)
-      await assert.rejects(restore('--topics a'), /Another restore has begun to fill a/)
+      await assert.rejects(restore('--topics a'), {
+        message: /Another restore has begun to fill a/,
+        hint: /with --backup [\w-]+\. /,
+      })
     }
     if (!isWhole) assert.match(await restore(), /\nb +1 +1 +2/)
     for (const name of ['a', 'b']) {

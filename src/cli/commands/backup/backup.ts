@@ -82,16 +82,26 @@ export function addBackup(program: Command, output: Output): void {
         commaList,
       )
       .option('--topics <patterns>', "only these topics, such as 'orders*,users'", commaList)
-      .addOption(new Option('--only-keys', 'no topics').conflicts(['topics', 'rename', 'until']))
+      .addOption(
+        new Option('--only-keys', 'restore the chosen keys, and no topics').conflicts([
+          'topics',
+          'rename',
+          'until',
+        ]),
+      )
       .option('--rename <old=new>', 'restore a topic under another name; can be repeated', renaming)
-      .option('--until <time>', 'only records stored before 2026-01-31T12:00:00Z, or 2h ago', pastTime)
+      .option(
+        '--until <time>',
+        'only the records stored before a time (2026-01-31T12:00:00Z) or an age (2h)',
+        pastTime,
+      )
       .option(
         '--replication-factor <count>',
         'copies of each partition (default: as many as fit this cluster)',
         countUpTo(REPLICATION_FACTOR_MAX),
       )
       .addOption(retentionOption())
-      .option('--dry-run', 'check everything but the contents of blocks, and change nothing'),
+      .option('--dry-run', 'show what would be restored, and change nothing'),
   )
     .addOption(retrySecondsOption())
     .addHelpText('after', RESTORE_HELP)

@@ -48,10 +48,12 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     run.print(result, restoredText(result, access, run.elapsedMs))
   }
   if (options.dryRun === true) return print(plan.topics.map(whenRestored), wanted)
-  const pinned = `--backup ${backup.id}${plan.until === undefined ? '' : ` --until ${plan.until}`}`
   const topics = await run.withProgress(restoreTopics(job, plan)).catch((error: unknown) => {
     const next = error instanceof DamagedBackupError ? 'Delete them, or repair the file and' : 'To continue,'
-    throw withAdvice(error, `Unfinished topics take no writes. ${next} run the command again with ${pinned}`)
+    throw withAdvice(
+      error,
+      `Unfinished topics take no writes. ${next} run the command again with ${plan.options}`,
+    )
   })
   const access = await restoreAccess(job, wanted).catch((error: unknown) => {
     const again = `synod backup restore ${shellWord(target)} --backup ${backup.id} --only-keys`

@@ -61,7 +61,7 @@ export class BackupRun implements BackupReporter {
 
   advance(amount: number, recordCount: number): void {
     this.#recordCount += recordCount
-    this.#bar?.increment(amount, { recordCount: this.#recordCount })
+    this.#bar?.increment(amount, { recordCount: this.#recordCount.toLocaleString('en') })
   }
 
   warn(sentence: string): void {

@@ -16,6 +16,8 @@ const LISTS = { group: 'groupCount', schedule: 'scheduleCount', webhook: 'webhoo
 
 const numberText = (count: number): string => count.toLocaleString('en')
 
+const elapsedText = (ms: number): string => (ms < 10_000 ? `${(ms / 1_000).toFixed(1)} s` : durationText(ms))
+
 function sumOf<Field extends string>(rows: readonly Record<Field, number>[], field: Field): number {
   return rows.reduce((sum, row) => sum + row[field], 0)
 }
@@ -66,7 +68,7 @@ export function createdText(created: CreatedBackup, target: string, elapsedMs: n
   const bytes = sumOf(topics, 'bytes')
   const isShared = writtenBytes < bytes
   const pruned = `${countText(deletedBackups.length, 'older backup')}, which freed ${bytesText(freedBytes)}`
-  return `Created the backup ${outColors.bold(id)} in ${durationText(elapsedMs)}.\n${fieldsText([
+  return `Created the backup ${outColors.bold(id)} in ${elapsedText(elapsedMs)}.\n${fieldsText([
     ['target', target],
     ['contents', contentsText(topics, keys.length, issuers.length)],
     ['size', bytesText(bytes) + (isShared ? `, of which ${bytesText(writtenBytes)} is new` : '')],
@@ -163,7 +165,7 @@ export function restoredText(
   const sentences = [
     isDryRun
       ? `Would restore ${until === undefined ? '' : 'up to '}${contents}. Nothing was changed.`
-      : `Restored ${contents} in ${durationText(elapsedMs)}.`,
+      : `Restored ${contents} in ${elapsedText(elapsedMs)}.`,
     until !== undefined && `The records end before ${until}.`,
     !isDryRun && keys.length + issuers.length === 0 && 'No key was restored.',
   ]
