@@ -2,11 +2,14 @@ import { signal } from '@preact/signals'
 import createClient from 'openapi-fetch'
 import type { paths } from '../../clients/typescript/src/generated/schema.ts'
 import { isUnreachable, problemOf, SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { WEBHOOK_GROUP_CONFIG } from '../../src/services/webhooks/port/webhooks.ts'
 import { currentBroker, findBroker, HOME, isOffline } from './connection.ts'
 import { problemIn } from './problem.ts'
 
 /** Longer than a broker needs to report that the outcome of a write is unknown. */
 const TIMEOUT_MS = 10_000
+/** The test of a webhook also waits for the receiver. */
+const WEBHOOK_TEST = { path: /\/webhooks\/[^/]+\/test$/, timeoutMs: TIMEOUT_MS + WEBHOOK_GROUP_CONFIG.timeoutMs }
 
 /** Stands in for the login cookie at other brokers. It exists only in memory. */
 export const token = signal<string | undefined>(undefined)
@@ -31,12 +34,13 @@ export async function send(request: Request): Promise<Response> {
   const { method, headers, signal: caller } = request
   const path = request.url.slice(HOME.url.length)
   const content = method === 'GET' || method === 'HEAD' ? null : await request.arrayBuffer()
+  const timeoutMs = WEBHOOK_TEST.path.test(path) ? WEBHOOK_TEST.timeoutMs : TIMEOUT_MS
   let mayHaveChanged = false
   for (let mayRepeat = content === null || headers.has('Idempotency-Key'); ; mayRepeat = false) {
     const broker = currentBroker.peek()
     const all = new Headers(headers)
     if (broker !== HOME && token.peek() !== undefined) all.set('Authorization', `Bearer ${token.peek()}`)
-    const abort = AbortSignal.any([caller, AbortSignal.timeout(TIMEOUT_MS)])
+    const abort = AbortSignal.any([caller, AbortSignal.timeout(timeoutMs)])
     const init = { method, headers: all, body: content, signal: abort }
     const response = await fetchWhole(broker.url + path, init).catch(() => caller.throwIfAborted())
     if (response?.ok === true) return response

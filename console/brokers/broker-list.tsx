@@ -1,10 +1,12 @@
 import { cluster } from '../api/cluster.ts'
+import { currentBroker } from '../api/connection.ts'
 import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
 import { Meter } from '../ui/charts.tsx'
+import { CodeLine } from '../ui/controls.tsx'
 import { bytesText, countText, decimalText, durationText, plural, UNKNOWN } from '../ui/format.ts'
-import { PageHead } from '../ui/layout.tsx'
-import { brokerLink } from '../ui/links.ts'
+import { PageHead, Section } from '../ui/layout.tsx'
+import { brokerLink, docsLink } from '../ui/links.ts'
 import { Loaded } from '../ui/states.tsx'
 import { Operations, useOperations } from './operations.tsx'
 import { useBrokers } from './use-brokers.ts'
@@ -29,6 +31,16 @@ export function BrokerList() {
       />
       <Loaded query={query}>{(loaded) => <BrokerTable brokers={loaded} />}</Loaded>
       <Operations query={operations} />
+      <Section title="Backups">
+        <div class="stack">
+          <p class="muted">
+            Replicas do not protect against a mistake: a deleted topic is deleted on every broker. This
+            command takes <a href={docsLink('backup')}>a backup</a> while the cluster runs. The cluster does
+            not know whether you have one.
+          </p>
+          <CodeLine code={`synod backup create ./backups --url ${currentBroker.value.url}`} />
+        </div>
+      </Section>
     </>
   )
 }

@@ -9,6 +9,7 @@ import { ROOT } from '../ui/links.ts'
 import { go } from '../ui/router.ts'
 import { SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
+import { webhookNameOf } from './receiver.tsx'
 import { Seek } from './seek.tsx'
 import { hasWorkers } from './state.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
@@ -44,12 +45,13 @@ export function ChangeDialog({
 function Pause(props: DialogProps) {
   const { name, paused } = props.group
   const verb = paused ? 'Resume' : 'Pause'
+  const webhook = webhookNameOf(name)
   return (
-    <Patch {...props} title={`${verb} ${name}`} verb={verb} change={{ paused: !paused }}>
+    <Patch {...props} title={`${verb} ${webhook ?? name}`} verb={verb} change={{ paused: !paused }}>
       <p>
         {paused
-          ? 'The workers get records again, from where the group stopped.'
-          : 'The workers get no further records, but can finish those that they have. Retention does not wait for a paused group.'}
+          ? `${webhook ? 'The receiver gets' : 'The workers get'} records again, from where the group stopped.`
+          : `${webhook ? 'The receiver gets' : 'The workers get'} no further records, but can finish those that are running. Retention does not wait for a paused group.`}
       </p>
     </Patch>
   )

@@ -11,6 +11,7 @@ import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
+import { webhookNameOf } from './receiver.tsx'
 import { groupsText } from './state.ts'
 
 const REFRESH_MS = 3_000
@@ -143,7 +144,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
             <tr key={`${topic}/${name}`}>
               <th scope="row">
                 <a class="row-link" href={groupLink(topic, name)}>
-                  {name}
+                  <GroupName name={name} />
                 </a>
                 {showsTopic && <p class="small faint phone-only">{topic}</p>}
               </th>
@@ -152,7 +153,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
                   <a href={topicLink(topic)}>{topic}</a>
                 </td>
               )}
-              <td class="wide-only muted">{mode}</td>
+              <td class="wide-only muted">{webhookNameOf(name) === undefined ? mode : 'webhook'}</td>
               <td>
                 <StateName verdict={verdict} />
               </td>
@@ -169,6 +170,18 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
         })}
       </tbody>
     </table>
+  )
+}
+
+/** A webhook's own name stands out, but the prefix stays, because searches and commands need it. */
+function GroupName({ name }: { name: string }) {
+  const own = webhookNameOf(name) || name
+  if (own === name) return <>{name}</>
+  return (
+    <>
+      <span class="name-prefix">{name.slice(0, -own.length)}</span>
+      {own}
+    </>
   )
 }
 

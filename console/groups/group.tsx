@@ -9,14 +9,15 @@ import { clusterNowMs } from '../ui/clock.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { countText, decimalText, durationText, plural } from '../ui/format.ts'
 import { PageHead, Section } from '../ui/layout.tsx'
-import { ROOT, topicLink } from '../ui/links.ts'
+import { docsLink, ROOT, topicLink } from '../ui/links.ts'
 import { windowFor } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
-import { ChangeDialog, type Change } from './changes.tsx'
+import { ChangeDialog, type Change, type ChangeProps } from './changes.tsx'
 import { Jobs } from './jobs.tsx'
 import { Members, Partitions } from './partitions.tsx'
+import { Receiver, useWebhook, webhookNameOf } from './receiver.tsx'
 import { Selection } from './selection.tsx'
 import { Settings } from './settings.tsx'
 import { hasWorkers, memberEvents } from './state.ts'
@@ -32,6 +33,12 @@ const OUT_OF_DATE = {
 export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
   const query = useGroup(topic, name)
   const group = query.data
+  const webhook = useWebhook(topic, name)
+  const webhookName = webhookNameOf(name)
+  const reload = (): void => {
+    query.reload()
+    webhook?.reload()
+  }
   // A dialog keeps the revision that it was opened with, although the page goes on loading newer ones.
   const [open, setOpen] = useState<{ change: Change; group: LoadedGroup }>()
   const [result, setResult] = useState<string>()
@@ -43,10 +50,10 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
   return (
     <div class="group">
       <PageHead
-        title={name}
+        title={webhookName === undefined ? name : `Webhook ${webhookName}`}
         trail={[
           ['Consumer groups', `${ROOT}groups`],
-          [topic, topicLink(topic, { tab: 'groups' })],
+          [topic, topicLink(topic, { tab: webhook ? 'webhooks' : 'groups' })],
         ]}
         lead={
           group && (
@@ -68,31 +75,39 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
           </div>
         )}
       </PageHead>
+      {webhook && <Receiver query={webhook} onChanged={reload} />}
       <div role="status">{result && <p class="note group-note">{result}</p>}</div>
       <Loaded query={query} lines={8}>
         {(loaded) => (
           <>
-            <LagChart group={loaded} />
-            {(progressCommand(loaded) === undefined ||
-              loaded.leased + loaded.waiting + loaded.parked > 0) && (
-              <Jobs group={loaded} onChanged={() => query.reload()} />
-            )}
-            <div class="columns">
-              <Partitions group={loaded} onChange={onChange} />
-              <Section title={loaded.members.length > 0 ? 'Members' : 'Workers'}>
-                {loaded.members.length > 0 ? (
-                  <Members group={loaded} onChange={onChange} />
-                ) : (
-                  <Workers group={loaded} />
-                )}
-              </Section>
-            </div>
-            <Settings group={loaded} onChange={onChange} />
+            <Progress group={loaded} onChange={onChange} onChanged={reload} />
+            <Settings group={loaded} onChange={onChange} isDeletable={webhook?.data === undefined} />
           </>
         )}
       </Loaded>
       {open && <ChangeDialog {...open} onClose={onClose} onResult={setResult} />}
     </div>
+  )
+}
+
+function Progress({ group, onChange, onChanged }: ChangeProps & { onChanged: () => void }) {
+  return (
+    <>
+      <LagChart group={group} />
+      {(progressCommand(group) === undefined || group.leased + group.waiting + group.parked > 0) && (
+        <Jobs group={group} onChanged={onChanged} />
+      )}
+      <div class="columns">
+        <Partitions group={group} onChange={onChange} />
+        <Section title={group.members.length > 0 ? 'Members' : 'Workers'}>
+          {group.members.length > 0 ? (
+            <Members group={group} onChange={onChange} />
+          ) : (
+            <Workers group={group} />
+          )}
+        </Section>
+      </div>
+    </>
   )
 }
 
@@ -156,6 +171,13 @@ function LagChart({ group }: { group: LoadedGroup }) {
 /** Without members, the coordinator knows only the requests of the workers. */
 function Workers({ group }: { group: LoadedGroup }) {
   const { topic, name, mode, fetches, leased } = group
+  if (webhookNameOf(name) !== undefined)
+    return (
+      <p class="muted">
+        The brokers send the requests of <a href={docsLink('webhooks')}>a webhook</a> themselves, so start no
+        worker. In commands, its group is <code>{name}</code>.
+      </p>
+    )
   const redrive = progressCommand(group)
   if (redrive !== undefined)
     return (

@@ -1,9 +1,10 @@
-// The records of a group that run, wait or are parked: their tabs, and their errors.
+// The records of a group that run, wait, are scheduled or are parked: their tabs, and their errors.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { RECORD_STATES, type RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
+import { Schedules, useScheduleStatus } from '../schedules/schedules.tsx'
 import { Meter } from '../ui/charts.tsx'
 import { Button } from '../ui/controls.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
@@ -18,21 +19,23 @@ import { addressOf, type LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 3_000
 const ERRORS_SHOWN = 4
+/** The tab with the schedules of the topic, whose records the group will get. */
+const SCHEDULED = 'scheduled'
 
 type Errors = Schemas['GroupErrorList']
 
 export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () => void }) {
-  const { topic, name } = group
   const { deadLetterTopic } = group.config
   const shown = useRef<RecordState | undefined>(undefined)
   const named = RECORD_STATES.find((each) => TABS[each].id === view.value.get('tab'))
   const state = (shown.current = named ?? firstTab(group, shown.current))
-  const tab = TABS[state].id
+  const isScheduled = view.value.get('tab') === SCHEDULED
+  const tab = isScheduled ? SCHEDULED : TABS[state].id
   const error = view.value.get('error') ?? undefined
   const [choice, setChoice] = useState<Choice>()
   const [results, setResults] = useState<readonly { tab: string; text: string }[]>([])
   // Once the user works in a tab, it must stay, even if an action empties it.
-  const keepTab = () => named === undefined && setView({ tab }, { replace: true })
+  const keepTab = () => named === undefined && !isScheduled && setView({ tab }, { replace: true })
   const onDone = (text: string): void => {
     setResults([...results, { tab, text }])
     if (choice?.error !== undefined && error === choice.error)
@@ -43,21 +46,11 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
   const shared = { group, state, error, onChoose: setChoice, changeCount: results.length }
   return (
     <section class="jobs" aria-label="Unfinished records" onClickCapture={keepTab}>
-      <nav class="tabs" aria-label="States of records">
-        {RECORD_STATES.map((each) => (
-          <a
-            href={groupLink(topic, name, { tab: TABS[each].id })}
-            aria-current={each === state ? 'page' : undefined}
-          >
-            {TABS[each].title}{' '}
-            <span class={`count ${each === 'parked' && group.parked > 0 ? 'attention' : 'faint'}`}>
-              {countText(group[each])}
-            </span>
-          </a>
-        ))}
-      </nav>
+      <JobTabs group={group} tab={tab} />
       <div role="status">{result?.tab === tab && <p class="note group-note">{result.text}</p>}</div>
-      {group[state] === 0 ? (
+      {isScheduled ? (
+        <Schedules topic={group.topic} />
+      ) : group[state] === 0 ? (
         <p class="muted">{TABS[state].empty}</p>
       ) : (
         <div key={state}>
@@ -65,13 +58,34 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
           <JobTable {...shared} />
         </div>
       )}
-      {state === 'parked' && deadLetterTopic !== null && (
+      {tab === TABS.parked.id && deadLetterTopic !== null && (
         <DeadLetters group={group} topic={deadLetterTopic} />
       )}
       {choice && (
         <ActionDialog {...choice} group={group} onDone={onDone} onClose={() => setChoice(undefined)} />
       )}
     </section>
+  )
+}
+
+function JobTabs({ group, tab }: { group: LoadedGroup; tab: string }) {
+  const { topic, name, leased, waiting, parked } = group
+  const schedules = useScheduleStatus(topic)
+  const { total, problem } = (schedules.problem ? undefined : schedules.data) ?? {}
+  const tabs = [
+    { ...TABS.leased, count: leased, isTroubled: false },
+    { ...TABS.waiting, count: waiting, isTroubled: false },
+    { id: SCHEDULED, title: 'Scheduled', count: total, isTroubled: problem !== undefined },
+    { ...TABS.parked, count: parked, isTroubled: parked > 0 },
+  ]
+  return (
+    <nav class="tabs" aria-label="States of records">
+      {tabs.map(({ id, title, count, isTroubled }) => (
+        <a href={groupLink(topic, name, { tab: id })} aria-current={id === tab ? 'page' : undefined}>
+          {title} <span class={`count ${isTroubled ? 'attention' : 'faint'}`}>{countText(count)}</span>
+        </a>
+      ))}
+    </nav>
   )
 }
 

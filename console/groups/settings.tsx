@@ -1,4 +1,6 @@
+import { isWebhookGroup } from '../../src/services/groups/port/name.ts'
 import { defaultGroupConfig, groupSettings } from '../../src/services/groups/port/settings.ts'
+import { WEBHOOK_GROUP_CONFIG } from '../../src/services/webhooks/port/webhooks.ts'
 import { Button } from '../ui/controls.tsx'
 import { Section } from '../ui/layout.tsx'
 import { topicLink } from '../ui/links.ts'
@@ -11,14 +13,16 @@ const MODES = {
   queue: 'Each record goes to any one worker. A failing record is retried later, while the others continue.',
 }
 
-export function Settings({ group, onChange }: ChangeProps) {
+/** The group of a webhook is deleted with the webhook. */
+export function Settings({ group, onChange, isDeletable }: ChangeProps & { isDeletable: boolean }) {
   const { mode, config, topic } = group
   const needs = addressOf(group).manage
-  const defaults = defaultGroupConfig(mode)
+  const isWebhook = isWebhookGroup(group.name)
+  const defaults = { ...defaultGroupConfig(mode), ...(isWebhook && WEBHOOK_GROUP_CONFIG) }
   return (
     <>
       <SettingsTable title="Settings">
-        <Row name="mode" doc={MODES[mode]} value={mode} byDefault="ordered" />
+        <Row name="mode" doc={MODES[mode]} value={mode} byDefault={isWebhook ? mode : 'ordered'} />
         {groupSettings.names
           .filter((name) => mode === 'queue' || name !== 'order')
           .map((name) => (
@@ -31,16 +35,18 @@ export function Settings({ group, onChange }: ChangeProps) {
             />
           ))}
       </SettingsTable>
-      <Section title="Delete this group">
-        <div class="row">
-          <p class="grow muted">
-            The topic <a href={topicLink(topic)}>{topic}</a> keeps its records.
-          </p>
-          <Button look="danger" needs={needs} onClick={() => onChange({ kind: 'delete' })}>
-            Delete group
-          </Button>
-        </div>
-      </Section>
+      {isDeletable && (
+        <Section title="Delete this group">
+          <div class="row">
+            <p class="grow muted">
+              The topic <a href={topicLink(topic)}>{topic}</a> keeps its records.
+            </p>
+            <Button look="danger" needs={needs} onClick={() => onChange({ kind: 'delete' })}>
+              Delete group
+            </Button>
+          </div>
+        </Section>
+      )}
     </>
   )
 }

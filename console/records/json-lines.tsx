@@ -10,6 +10,8 @@ export interface FieldActions {
   readonly columns: readonly string[]
   /** Without a path, the value is the key. */
   readonly onFilter: (path: string | undefined, value: string) => void
+  /** Shows the records that contain this word, whatever the filter was. */
+  readonly onSearch: (word: string) => void
   readonly onColumn: (path: string) => void
 }
 

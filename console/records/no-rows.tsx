@@ -4,6 +4,7 @@ import { currentBroker } from '../api/connection.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { ExactText } from '../ui/exact/exact-text.tsx'
 import { plural } from '../ui/format.ts'
+import { docsLink } from '../ui/links.ts'
 import { setView } from '../ui/router.ts'
 import { Empty, Waiting } from '../ui/states.tsx'
 import { openProduce } from './produce/produce.tsx'
@@ -14,14 +15,24 @@ import type { Miss } from './values/misses.ts'
 import { prefixTerm } from './values/terms.ts'
 
 /** An empty list says where it has looked, why it found nothing there, and where else to look. */
-export function NoRows({ tail: { snapshot, query, isLive } }: { tail: TailControl }) {
+export function NoRows({
+  tail: { snapshot, query, isLive },
+  isRestoring,
+}: {
+  tail: TailControl
+  isRestoring: boolean
+}) {
   if (snapshot?.problem !== undefined) return null
   if (snapshot === undefined || snapshot.phase === 'starting' || snapshot.phase === 'reading')
     return <Waiting lines={8} />
   const { partition, from, to, key, filter, clock } = query
   const { phase, reasons } = snapshot
   if (isLive && !isSearch(query) && phase !== 'paused')
-    return <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
+    return isRestoring ? (
+      <Empty title="No records have been restored yet" />
+    ) : (
+      <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
+    )
   const isTimed = timeIn(from) !== undefined
   const isPart = !isLive && (from !== 'earliest' || to !== undefined)
   const everywhere = { from: isSearch(query) ? undefined : 'earliest', to: undefined, partition: undefined }
@@ -126,6 +137,8 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
     baseUrl: currentBroker.value.url,
     path: `/v1/topics/${topic}/records`,
     query: { partition },
+    method: 'POST',
+    needsKey: isLoggedIn.value,
   }
   const what = partition === undefined ? 'No records' : `Partition ${partition} has no records`
   return (
@@ -134,7 +147,11 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
         {hadRecords && 'The earlier ones have expired or were removed. '}Produce one, and it appears here at
         once.
       </p>
-      <CodeLine code={curlOf({ ...target, method: 'POST', body: 'hello', needsKey: isLoggedIn.value })} />
+      <CodeLine code={curlOf({ ...target, body: 'hello' })} />
+      <p class="muted">
+        Or <a href={docsLink('shippers')}>ship a log file</a>. Each line becomes a record.
+      </p>
+      <CodeLine code={curlOf({ ...target, path: `/v1/topics/${topic}/lines`, file: 'app.log' })} />
       <Button needs={['produce', { topic }]} onClick={() => openProduce()}>
         Produce a record
       </Button>

@@ -19,6 +19,7 @@ import { dateTimeText } from '../ui/time.ts'
 import { Actions, type FieldActions } from './json-lines.tsx'
 import { draftOf } from './produce/draft.ts'
 import { openProduce } from './produce/produce.tsx'
+import { RecordHeaders } from './record-headers.tsx'
 import { RecordValue, useBlobUrl } from './record-value.tsx'
 import type { Received } from './tail/messages.ts'
 import { headersOf, keyOf, timesOf } from './tail/received.ts'
@@ -169,23 +170,9 @@ function Facts({
     async (signal) => (await send(new Request(pathOf(record), { method: 'HEAD', signal }))).headers,
   )
   const [slot, ballot] = [place?.get('Record-Slot'), place?.get('Record-Ballot')]
-  const headers = headersOf(record)
   return (
     <dl class="record-facts">
-      <dt>Headers</dt>
-      <dd>
-        {headers.length === 0 && <ExactText text={undefined} />}
-        {headers.map(({ name, text, base64 }) => (
-          <div class="has-actions mono" tabIndex={-1}>
-            <span class="muted">{name}:</span> <ExactText text={text} />
-            <Actions
-              actions={actions}
-              path={`header.${name}`}
-              value={/\p{Cs}/u.test(text) ? base64! : text}
-            />
-          </div>
-        ))}
-      </dd>
+      <RecordHeaders headers={headersOf(record)} actions={actions} />
       <dt>Content type</dt>
       <dd>
         <ExactText text={contentType} />

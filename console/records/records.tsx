@@ -1,6 +1,7 @@
 import type { RefObject } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
+import type { View } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { ProblemNote } from '../ui/states.tsx'
@@ -63,7 +64,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
             />
           ) : (
             <div class="records-none">
-              <NoRows tail={tail} />
+              <NoRows tail={tail} isRestoring={topic.config.origin !== null} />
             </div>
           )}
           <Progress tail={tail} older={older} />
@@ -84,15 +85,20 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
 
 function useFieldActions(tail: TailControl, list: RefObject<HTMLElement | null>): FieldActions {
   const names = columnNames(tail)
+  const show = (change: View): void => {
+    // On a phone, the record hides the list.
+    const isHidden = list.current !== null && getComputedStyle(list.current).visibility === 'hidden'
+    setView({ ...change, ...(isHidden && { at: undefined }) })
+  }
   return useMemo<FieldActions>(
     () => ({
       columns: names,
       onColumn: (path) => toggleColumn(names, path),
+      onSearch: (filter) =>
+        show({ filter, key: undefined, partition: undefined, from: undefined, to: undefined }),
       onFilter(path, value) {
         const terms = [...termsOf(tail.query.filter).map(({ source }) => source), termFor(path, value)]
-        // On a phone, the record hides the list.
-        const isHidden = list.current !== null && getComputedStyle(list.current).visibility === 'hidden'
-        setView({ filter: [...new Set(terms)].join(' '), ...(isHidden && { at: undefined }) })
+        show({ filter: [...new Set(terms)].join(' ') })
       },
     }),
     [JSON.stringify(names), tail.query.filter],

@@ -11,6 +11,8 @@ export interface Call {
   readonly query?: Readonly<Record<string, Scalar | undefined>>
   readonly headers?: Readonly<Record<string, string | undefined>>
   readonly body?: string | Uint8Array | undefined
+  /** Only for curl, instead of `body`: the path of a file to send. */
+  readonly file?: string
   /** The snippet reads a key from the environment variable SYNOD_KEY. It never contains the key itself. */
   readonly needsKey?: boolean
   /** The response arrives piece by piece, and may never end. */

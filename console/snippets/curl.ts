@@ -14,12 +14,13 @@ export function curlOf(call: Call): string {
   const body = call.body === undefined ? undefined : decoded(call.body)
   const command = ['curl']
   if (call.isStream === true) command.push('-N')
-  if (method !== (body === undefined ? 'GET' : 'POST')) command.push('-X', method)
+  if (method !== ((body ?? call.file) === undefined ? 'GET' : 'POST')) command.push('-X', method)
   const parts = [[...command, shellWord(urlOf(call))].join(' ')]
   if (call.needsKey === true) parts.push(KEY_HEADER)
   // curl drops a header that ends in a colon, and sends one that ends in a semicolon as empty.
   for (const [name, value] of given(call.headers))
     parts.push(`-H ${shellWord(value === '' ? `${name};` : `${name}: ${value}`)}`)
+  if (call.file !== undefined) parts.push(`--data-binary ${shellWord(`@${call.file}`)}`)
   if (body === undefined) return joined(parts)
   if (typeof body !== 'string' || body.length > ARGUMENT_MAX || UNPRINTABLE.test(body))
     return `echo ${base64Of(body)} | base64 --decode |\n  ${joined([...parts, '--data-binary @-'])}`

@@ -97,7 +97,7 @@ export function DeleteTopic({ topic, onClose }: ChangeProps) {
       onClose={onClose}
     >
       <LossNote loss={loss}>
-        The topic and its consumer groups are deleted too. This cannot be undone.
+        The topic and its schedules, consumer groups and webhooks are deleted too. This cannot be undone.
       </LossNote>
     </Confirm>
   )

@@ -1,5 +1,5 @@
 import { inSyncNeeded } from '../../src/base/majority.ts'
-import { hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
+import { cleanupOf, hasKeyIndex, isCompacted, type TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
 import { hasGapsIn, limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'
@@ -35,6 +35,9 @@ export function whyUnused(name: keyof TopicConfig, config: TopicConfig): string 
 export function warningOf(before: TopicConfig, after: TopicConfig): string | undefined {
   if (after.closed && !before.closed) return 'Producers will get the error topic-closed. Reads continue.'
   const sentences = [
+    before.origin !== null &&
+      after.origin === null &&
+      'The topic keeps what has been restored so far, and the restore cannot continue.',
     compactionWarning(before, after),
     limitsWarning(before, after),
     indexWarning(before, after),
@@ -43,7 +46,7 @@ export function warningOf(before: TopicConfig, after: TopicConfig): string | und
 }
 
 export function startsCompaction(before: TopicConfig, after: TopicConfig): boolean {
-  return isCompacted(after) && !isCompacted(before)
+  return isCompacted(cleanupOf(after)) && !isCompacted(cleanupOf(before))
 }
 
 function compactionWarning(before: TopicConfig, after: TopicConfig): string | undefined {

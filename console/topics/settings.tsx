@@ -4,6 +4,7 @@ import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
+import { docsLink } from '../ui/links.ts'
 import { Row, SettingRow, SettingsTable } from '../ui/settings/table.tsx'
 import { settingOf } from '../ui/settings/values.ts'
 import { dateTimeText } from '../ui/time.ts'
@@ -18,8 +19,8 @@ type Subject = SettingName | 'partitions' | 'delete'
 const GROUPS = ['Retention', 'Keys', 'Writes', 'Replication', 'Fixed at creation'] as const
 
 /** Undefined for a setting that is not for people to change. */
-function groupOf(name: SettingName): (typeof GROUPS)[number] | undefined {
-  if (name === 'kafkaSettings') return undefined
+function groupOf(name: SettingName, { origin }: TopicConfig): (typeof GROUPS)[number] | undefined {
+  if (name === 'kafkaSettings' || (name === 'origin' && origin === null)) return undefined
   if (settingOf(name).isFixed) return 'Fixed at creation'
   if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
   if (['keyIndex', 'keyPlacement', 'compactAfterMs', 'compactWithinMs', 'tombstoneMs'].includes(name))
@@ -70,7 +71,7 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
       {GROUPS.map((title) => (
         <SettingsTable title={title}>
           {title === 'Writes' && partitionsRow}
-          {topicSettings.names.filter((name) => groupOf(name) === title).map(settingRow)}
+          {topicSettings.names.filter((name) => groupOf(name, topic.config) === title).map(settingRow)}
         </SettingsTable>
       ))}
       <Erasures topic={topic.name} />
@@ -78,7 +79,8 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
         <div class="row">
           <p class="grow muted">
             It was created on {dateTimeText(topic.createdAt).replace(/:\d+\.\d+/, '')}. Deleting it also
-            deletes its records and consumer groups.
+            deletes its records, schedules, consumer groups and webhooks. Only{' '}
+            <a href={docsLink('backup')}>a backup</a> can bring them back.
           </p>
           {button('delete', 'Delete topic', 'Delete topic', 'danger')}
         </div>

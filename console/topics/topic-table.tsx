@@ -40,6 +40,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
                   {name}
                 </a>
                 {config.closed && <span class="small faint"> closed</span>}
+                {config.origin !== null && <span class="small attention"> being restored</span>}
               </th>
               <td class="leaders">
                 <LeaderCells topic={name} leaders={stats?.leaders ?? []} cellsMax={10} />

@@ -1,12 +1,15 @@
 import type { ComponentType } from 'preact'
 import { hasKeyIndex } from '../../src/base/topic-settings.ts'
+import { may } from '../api/caller.ts'
 import { fullBrokers } from '../api/cluster.ts'
 import { TopicGroups } from '../groups/group-list.tsx'
+import { TopicWebhooks } from '../groups/webhook-list.tsx'
 import { LatestValues } from '../records/latest-values.tsx'
 import { Produce } from '../records/produce/produce.tsx'
 import { Records } from '../records/records.tsx'
+import { TopicSchedules } from '../schedules/schedules.tsx'
 import { PageHead } from '../ui/layout.tsx'
-import { ROOT, topicLink } from '../ui/links.ts'
+import { docsLink, ROOT, topicLink } from '../ui/links.ts'
 import { view, type ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { Partitions } from './partitions.tsx'
@@ -18,19 +21,35 @@ interface Tab {
   /** The value of `tab` in the fragment. The first tab needs none. */
   readonly id?: string
   readonly title: string
-  /** For phones, so that all tabs fit. */
+  /** For phones, so that more tabs fit. */
   readonly short?: string
+  readonly isShown?: (topic: LoadedTopic) => boolean
   readonly Content: ComponentType<{ topic: LoadedTopic; onChanged: () => void }>
 }
 
 const TABS: readonly Tab[] = [
   { title: 'Records', Content: Records },
 
-  { id: 'values', title: 'Latest values', short: 'Values', Content: LatestValues },
+  {
+    id: 'values',
+    title: 'Latest values',
+    short: 'Values',
+    Content: LatestValues,
+    isShown: ({ config }) => hasKeyIndex(config),
+  },
+
+  { id: 'schedules', title: 'Schedules', Content: TopicSchedules },
 
   { id: 'partitions', title: 'Partitions', Content: Partitions },
 
   { id: 'groups', title: 'Consumer groups', short: 'Groups', Content: TopicGroups },
+
+  {
+    id: 'webhooks',
+    title: 'Webhooks',
+    Content: TopicWebhooks,
+    isShown: ({ name }) => may('manage', { topic: name }),
+  },
 
   { id: 'settings', title: 'Settings', Content: Settings },
 ]
@@ -38,7 +57,7 @@ const TABS: readonly Tab[] = [
 export function Topic({ params: [name = ''] }: ScreenProps) {
   const query = useTopic(name)
   const topic = query.data
-  const tabs = TABS.filter(({ id }) => id !== 'values' || (topic && hasKeyIndex(topic.config)))
+  const tabs = TABS.filter(({ isShown }) => topic && (isShown?.(topic) ?? true))
   const tab = tabs.find(({ id }) => id === view.value.get('tab')) ?? TABS[0]!
   return (
     <>
@@ -46,7 +65,7 @@ export function Topic({ params: [name = ''] }: ScreenProps) {
         {topic && <Produce topic={topic} />}
       </PageHead>
       {topic && (
-        <nav class="tabs" aria-label="Views of this topic">
+        <nav class="tabs topic-tabs" aria-label="Views of this topic">
           {tabs.map(({ id, title, short = title }) => (
             <a href={topicLink(name, { tab: id })} aria-current={id === tab.id ? 'page' : undefined}>
               <span class="wide-only">{title}</span>
@@ -68,6 +87,14 @@ function Summary({ topic }: { topic: LoadedTopic }) {
       <span class="trouble" role="status">
         {stoppedText(topic, fullBrokers())}
       </span>{' '}
+      {topic.config.origin !== null && (
+        <>
+          <span class="attention">
+            This topic is being <a href={docsLink('backup')}>restored</a> from {topic.config.origin}, and
+            accepts no other records.
+          </span>{' '}
+        </>
+      )}
       {summaryOf(topic)}
     </>
   )

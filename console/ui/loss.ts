@@ -1,4 +1,4 @@
-import type { TopicConfig } from '../../src/base/topic-settings.ts'
+import { cleanupOf, type TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { countText, plural } from './format.ts'
 
@@ -26,9 +26,9 @@ export function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: Topic
   }
 }
 
-/** The limits that a change lowers, also by turning them on. Undefined if it lowers none. */
+/** The limits that a change lowers, also by turning them on or by ending a restore. Undefined if it lowers none. */
 export function loweredLimits(before: TopicConfig, after: TopicConfig) {
-  const [old, { ageMs, bytes }] = [limitsOf(before), limitsOf(after)]
+  const [old, { ageMs, bytes }] = [limitsOf(cleanupOf(before)), limitsOf(cleanupOf(after))]
   if (ageMs >= old.ageMs && bytes >= old.bytes) return undefined
   return { ageMs: ageMs < old.ageMs ? ageMs : Infinity, bytes: bytes < old.bytes ? bytes : Infinity }
 }

@@ -47,6 +47,11 @@ export function dateTimeText(time: string | number): string {
   return `${inputTime(time).replace('T', ' ')} ${zoneName(time)}`
 }
 
+/** 2026-12-22 01:12:01 CET */
+export function secondText(time: string | number): string {
+  return dateTimeText(time).replace(/\.\d+/, '')
+}
+
 /** Creating a format is slow, and a live list names the zone ten times a second. */
 let zoneFormat: Intl.DateTimeFormat | undefined
 

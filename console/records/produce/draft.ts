@@ -5,6 +5,7 @@ import { headersOf } from '../tail/received.ts'
 import { textOf } from '../values/bytes.ts'
 import { HEAD_BYTES } from '../values/format.ts'
 import { isContainer } from '../values/json.ts'
+import { dueFields, type Timing } from './timing.ts'
 
 const HEADER_LINE = /^\s*([!#$%&'*+.^_`|~0-9A-Za-z-]{1,128})\s*:(.*)$/
 /** Browsers, curl and proxies all leave such a header as it is. */
@@ -25,6 +26,8 @@ export interface Draft {
   readonly keyBase64?: string | undefined
   readonly keptHeaders?: readonly { readonly index: number; readonly name: string; readonly base64: string }[]
   readonly form?: Received['form']
+  /** Without it, the record is appended now. */
+  readonly timing?: Timing
 }
 
 export const EMPTY_DRAFT: Draft = { key: '', value: '', headers: '' }
@@ -90,7 +93,7 @@ export function isJson(draft: Draft): boolean {
   return type === '' ? draft.form === 'json' : /^\s*(?:application\/|[^;]*\+)json\s*(?:;|$)/i.test(type)
 }
 
-export function headerMistake({ headers }: Draft): string | undefined {
+export function headerMistake({ headers }: Pick<Draft, 'headers'>): string | undefined {
   const index = headers.split('\n').findIndex((line) => line.trim() !== '' && !HEADER_LINE.test(line))
   return index < 0 ? undefined : `Write line ${index + 1} as name: value, with no spaces in the name.`
 }
@@ -100,21 +103,31 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
   const key = draft.key === '' ? { keyBase64: draft.keyBase64 } : { key: draft.key }
   const contentType = contentTypeOf(draft)
   const common = { method: 'POST', params: { topic } }
-  const value = batchValue(draft)
-  if (value !== undefined) {
-    const headersBase64 = Object.fromEntries(headerPairs(draft).map(({ name, base64 }) => [name, base64]))
-    const rest = JSON.stringify({ ...key, contentType: contentType || undefined, headersBase64 })
-    return {
-      ...common,
-      path: '/v1/topics/{topic}/batches',
-      headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
-      body: `{"records":[{${value},${rest.slice(1)}]}`,
+  const timing = draft.timing?.kind === 'now' ? undefined : draft.timing
+  const due = timing && dueFields(timing)
+  const form = formInBatch(draft)
+  if (form !== undefined || timing?.name || timing?.kind === 'cron') {
+    const pairs = headerPairs(draft).map(({ name, base64 }) => [name, base64])
+    const rest = {
+      ...due,
+      ...timing?.kept,
+      ...key,
+      contentType: contentType || undefined,
+      headersBase64: pairs.length > 0 ? Object.fromEntries(pairs) : undefined,
     }
+    const members = [JSON.stringify(rest).slice(1, -1), valueMember(draft, form ?? guessedForm(draft))]
+    const record = `{${members.filter(Boolean).join()}}`
+    const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey }
+    if (timing === undefined)
+      return { ...common, path: '/v1/topics/{topic}/batches', headers, body: `{"records":[${record}]}` }
+    // A batch cannot be delayed, so this record needs a name too.
+    const params = { topic, schedule: timing.name || (timing.kind === 'cron' ? 'NAME' : idempotencyKey) }
+    return { method: 'PUT', path: '/v1/topics/{topic}/schedules/{schedule}', params, headers, body: record }
   }
   return {
     ...common,
     path: '/v1/topics/{topic}/records',
-    query: key,
+    query: { ...key, ...due },
     headers: {
       'Content-Type': contentType || undefined,
       'Idempotency-Key': idempotencyKey,
@@ -124,30 +137,47 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
   }
 }
 
-/**
- * The value as a member of a batch, if only a batch keeps the form and the content type. For a single record the broker
- * guesses the form, so the JSON value 42 would become text.
- */
-function batchValue(draft: Draft): string | undefined {
-  const { form, value } = draft
+type Form = NonNullable<Received['form']>
+
+const textIn = ({ value }: Draft): string => (typeof value === 'string' ? value : textOf(value))
+
+/** The form that the broker gives the value of a single record. */
+function guessedForm(draft: Draft): Form {
+  if (contentTypeOf(draft) === '' ? isContainer(textIn(draft)) : isJson(draft)) return 'json'
+  return draft.form !== 'bytes' || typeof decoded(draft.value) === 'string' ? 'text' : 'bytes'
+}
+
+/** The form of the value, if only a batch keeps it and the content type. The guess would make text of the JSON value 42. */
+function formInBatch(draft: Draft): Form | undefined {
+  const { form } = draft
   const type = contentTypeOf(draft)
-  const text = typeof value === 'string' ? value : textOf(value)
-  const isText = form !== 'bytes' || typeof decoded(value) === 'string'
-  const guess = (type === '' ? isContainer(text) : isJson(draft)) ? 'json' : isText ? 'text' : 'bytes'
+  const guess = guessedForm(draft)
   const fitsHeader = /^(?:[!-~]+(?: +[!-~]+)*)?$/.test(type) && type.toLowerCase() !== CURL_TYPE
   const isDeclared = type !== '' && guess === 'json'
-  if (fitsHeader && (form === undefined || form === guess || isDeclared)) return undefined
-  if (form === 'bytes') return `"base64":"${base64Of(value)}"`
+  return fitsHeader && (form === undefined || form === guess || isDeclared) ? undefined : (form ?? 'text')
+}
+
+function valueMember(draft: Draft, form: Form): string {
+  if (form === 'bytes') return `"base64":"${base64Of(draft.value)}"`
+  const text = textIn(draft)
   return form === 'json' && jsonMistake(text) === undefined
     ? `"value":${text}`
     : `"text":${JSON.stringify(text)}`
 }
 
-function headerPairs({ headers, keptHeaders = [] }: Draft) {
-  const pairs: { name: string; base64: string; text?: string }[] = headers.split('\n').flatMap((line) => {
+/** The valid lines of a field with one `name: value` per line. */
+export function headerLines(headers: string): { name: string; text: string }[] {
+  return headers.split('\n').flatMap((line) => {
     const [, name, text = ''] = HEADER_LINE.exec(line) ?? []
-    return name === undefined ? [] : { name, text: text.trim(), base64: base64Of(text.trim()) }
+    return name === undefined ? [] : { name, text: text.trim() }
   })
+}
+
+function headerPairs({ headers, keptHeaders = [] }: Draft) {
+  const pairs: { name: string; base64: string; text?: string }[] = headerLines(headers).map((pair) => ({
+    ...pair,
+    base64: base64Of(pair.text),
+  }))
   for (const kept of keptHeaders) pairs.splice(kept.index, 0, kept)
   return pairs
 }

@@ -8,17 +8,15 @@ import { send } from '../../api/client.ts'
 import { problemIn } from '../../api/problem.ts'
 import { currentBroker, HOME } from '../../api/connection.ts'
 import { useAction } from '../../api/hooks.ts'
-import type { Problem, Schemas } from '../../api/types.ts'
+import type { Schemas } from '../../api/types.ts'
 import { Button, CodeLine, CopyButton } from '../../ui/controls.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
-import { countText, durationText } from '../../ui/format.ts'
-import { partitionLink, recordLink } from '../../ui/links.ts'
-import { ProblemNote } from '../../ui/states.tsx'
 import { HEAD_BYTES } from '../values/format.ts'
 import { headerMistake, produceCall, type Draft } from './draft.ts'
 import { DraftFields } from './draft-fields.tsx'
-
-type Receipt = Schemas['Receipt'] & { readonly slot: string | null; readonly tookMs: number }
+import { Failure, ReceiptText, type Receipt } from './outcome.tsx'
+import { newTiming } from './timing.ts'
+import { isComplete, TimingFields } from './timing-fields.tsx'
 
 interface ProduceDialogProps {
   topic: Schemas['Topic']
@@ -53,10 +51,11 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
   // A snippet that the user has run can also use up the key.
   const isKeyUsed = action.result !== undefined || action.problem?.code === 'idempotency-key-reused'
   useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
-  const mistake = headerMistake(draft)
+  const { timing = newTiming('now') } = draft
+  const isValid = headerMistake(draft) === undefined && isComplete(timing) && topic.config.origin === null
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (mistake === undefined) action.run()
+    if (isValid) action.run()
   }
   return (
     <Dialog label={`Produce to ${topic.name}`} class="produce" isBusy={action.isRunning} onClose={onClose}>
@@ -66,23 +65,20 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
         onKeyDown={(event) => event.key === 'Enter' && (event.metaKey || event.ctrlKey) && submit(event)}
       >
         <h2>Produce to {topic.name}</h2>
-        {initial.form && (
-          <p class="small muted">
-            The copy gets the current time, and its key chooses the partition. All else stays as it is, unless
-            you edit it.
-          </p>
-        )}
+        <Preface topic={topic} initial={initial} />
         <DraftFields draft={draft} edit={edit} />
+        <TimingFields timing={timing} onChange={(next) => edit({ timing: next })} />
         <div class="row">
           {/* The second click of a double click would store a second record. */}
           <Button
             type="submit"
             look="primary"
-            disabled={mistake !== undefined}
+            disabled={!isValid}
             aria-disabled={action.isRunning}
             onClick={(event) => event.detail > 1 && event.preventDefault()}
           >
-            Produce <kbd aria-hidden="true">{navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} ↵</kbd>
+            {timing.kind === 'now' ? 'Produce' : 'Schedule'}{' '}
+            <kbd aria-hidden="true">{navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} ↵</kbd>
           </Button>
           <Button disabled={action.isRunning} onClick={onClose}>
             Close
@@ -100,6 +96,26 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
   )
 }
 
+function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClose'>) {
+  if (config.origin !== null)
+    return (
+      <div class="note attention">
+        <b>This topic is being restored, and accepts no other records.</b>
+        <p>
+          Wait for the restore. If it was interrupted, run its command again, or clear the setting origin to
+          keep the topic as it is.
+        </p>
+      </div>
+    )
+  if (initial.form === undefined || initial.timing !== undefined) return null
+  return (
+    <p class="small muted">
+      The copy gets the current time, and its key chooses the partition. All else stays as it is, unless you
+      edit it.
+    </p>
+  )
+}
+
 async function store(call: Call): Promise<Receipt> {
   // For a string, fetch would add a content type.
   const body = typeof call.body === 'string' ? new TextEncoder().encode(call.body) : call.body
@@ -107,9 +123,10 @@ async function store(call: Call): Promise<Receipt> {
   const startMs = performance.now()
   const response = await send(new Request(urlOf({ ...call, baseUrl: HOME.url }), init))
   const tookMs = performance.now() - startMs
-  const answer = (await response.json()) as Schemas['Receipt' | 'BatchReceipt']
+  const answer = (await response.json()) as Schemas['Receipt' | 'BatchReceipt' | 'ScheduleReceipt']
   return {
     ...('results' in answer ? answer.results[0]! : answer),
+    status: response.status,
     slot: response.headers.get('Record-Slot'),
     tookMs,
   }
@@ -118,8 +135,9 @@ async function store(call: Call): Promise<Receipt> {
 function Snippets({ call }: { call: Call }) {
   const isLarge = (call.body?.length ?? 0) > HEAD_BYTES
   const code = useMemo(() => {
-    // The clients' snippets send one record, and always with a content type.
-    const isUsual = call.path.endsWith('/records') && headerOf(call, 'content-type') !== undefined
+    // The clients' snippets send one record, at once, and always with a content type.
+    const isNow = (call.query?.delay ?? call.query?.at) === undefined
+    const isUsual = isNow && call.path.endsWith('/records') && headerOf(call, 'content-type') !== undefined
     if (isLarge || !isUsual) return isLarge ? '' : curlOf(call)
     const languages = Object.keys(LANGUAGES) as Language[]
     return Object.fromEntries(languages.map((name) => [LANGUAGES[name], produceSnippet(name, call)]))
@@ -129,52 +147,5 @@ function Snippets({ call }: { call: Call }) {
     <p class="row muted">
       This call is too long to show. <CopyButton label="Copy as curl" text={() => curlOf(call)} />
     </p>
-  )
-}
-
-function ReceiptText({
-  topic,
-  receipt,
-  onLeave,
-}: {
-  topic: Schemas['Topic']
-  receipt: Receipt
-  onLeave: () => void
-}) {
-  const { partition, offset = 0, duplicate, slot, tookMs } = receipt
-  const disks = topic.partitions[partition]?.replicas.length ?? 1
-  const holders = disks === 1 ? 'The disk' : `${Math.floor(disks / 2) + 1} of ${disks} disks`
-  return (
-    <>
-      <b>
-        {duplicate ? 'Already stored' : 'Stored'} in partition {partition} at offset {countText(offset)}
-      </b>
-      <p class="muted">
-        {duplicate
-          ? 'An earlier request had the same Idempotency-Key.'
-          : `${holders} had it within ${durationText(tookMs)}.`}{' '}
-        {slot !== null && (
-          <>
-            <a href={partitionLink(topic.name, partition, { slot })}>See how</a> ·{' '}
-          </>
-        )}
-        <a href={recordLink(topic.name, partition, offset)} onClick={onLeave}>
-          Show the record
-        </a>
-      </p>
-    </>
-  )
-}
-
-function Failure({ problem }: { problem: Problem }) {
-  return (
-    <>
-      <ProblemNote problem={problem} />
-      <p>
-        {problem.sideEffects === 'none'
-          ? 'The record was not stored.'
-          : 'The record may have been stored. Press Produce again without changing it, and it is stored only once.'}
-      </p>
-    </>
   )
 }

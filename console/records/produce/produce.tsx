@@ -9,6 +9,9 @@ import { ProduceDialog } from './produce-dialog.tsx'
 
 const opened = signal<Draft | undefined>(undefined)
 
+/** Grows whenever the dialog closes, after which a list may be out of date. */
+export const produceCount = signal(0)
+
 export function openProduce(draft = EMPTY_DRAFT): void {
   opened.value = draft
 }
@@ -16,7 +19,10 @@ export function openProduce(draft = EMPTY_DRAFT): void {
 /** The Produce button of a topic, with its shortcut and its dialog. */
 export function Produce({ topic }: { topic: Schemas['Topic'] }) {
   const needs = ['produce', { topic: topic.name }] as const
-  const close = () => void (opened.value = undefined)
+  const close = (): void => {
+    opened.value = undefined
+    produceCount.value++
+  }
   useShortcut('p', 'Produce a record', () => whyRefused(...needs) === undefined && openProduce())
   useEffect(() => close, [])
   return (

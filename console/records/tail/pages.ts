@@ -37,7 +37,7 @@ export function pageOf<Body extends { records: Schemas['Record'][] }>(
 }
 
 /** A JSON value comes from the source, because parsing has rounded its long numbers. */
-function received({ value, text, base64, ...head }: Schemas['Record'], source: string): Received {
+export function received({ value, text, base64, ...head }: Schemas['Record'], source: string): Received {
   if (text !== undefined) return { ...head, form: 'text', value: encoder.encode(text) }
   if (base64 !== undefined) return { ...head, form: 'bytes', value: bytesOfBase64(base64) }
   if (value === undefined) return { ...head, value: new Uint8Array() }

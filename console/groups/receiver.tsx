@@ -1,0 +1,111 @@
+// What the screen of a group shows in addition if the group is a webhook's.
+import { useState } from 'preact/hooks'
+import { isWebhookGroup, webhookGroup } from '../../src/services/groups/port/name.ts'
+import { may } from '../api/caller.ts'
+import { api, body } from '../api/client.ts'
+import { useAction, useQuery, type Query } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { Button } from '../ui/controls.tsx'
+import { ExactText } from '../ui/exact/exact-text.tsx'
+import { durationText, listText } from '../ui/format.ts'
+import { Loaded, ProblemNote } from '../ui/states.tsx'
+import { secondText } from '../ui/time.ts'
+import { DeleteWebhook, PutWebhook, RotateSecret, webhookAddress } from './webhook-changes.tsx'
+
+const REFRESH_MS = 10_000
+
+type Webhook = Schemas['Webhook']
+
+/** Undefined for the name of an ordinary group. */
+export function webhookNameOf(group: string): string | undefined {
+  return isWebhookGroup(group) ? group.slice(webhookGroup('').length) : undefined
+}
+
+/** Undefined for an ordinary group, and for a user who may not see webhooks. */
+export function useWebhook(topic: string, group: string): Query<Webhook> | undefined {
+  const name = may('manage', { topic }) ? webhookNameOf(group) : undefined
+  const { url, params } = webhookAddress({ topic, name: name ?? '' })
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/topics/{topic}/webhooks/{webhook}', { params, signal }))
+  const query = useQuery(name && url, load, REFRESH_MS)
+  return name ? query : undefined
+}
+
+export function Receiver({ query, onChanged }: { query: Query<Webhook>; onChanged: () => void }) {
+  return (
+    <div class="receiver">
+      {query.problem?.code === 'not-found' ? (
+        <p class="note attention">There is no webhook of this name, so nothing is sent.</p>
+      ) : (
+        <Loaded query={query} lines={1}>
+          {(webhook) => <Details webhook={webhook} onChanged={onChanged} />}
+        </Loaded>
+      )}
+    </div>
+  )
+}
+
+function Details({ webhook, onChanged }: { webhook: Webhook; onChanged: () => void }) {
+  const { topic, url, headerNames, formerSecretsUntil } = webhook
+  const [open, setOpen] = useState<'change' | 'rotate' | 'delete'>()
+  const onClose = (): void => {
+    setOpen(undefined)
+    onChanged()
+  }
+  const { params } = webhookAddress(webhook)
+  const test = useAction(() => body(api.POST('/v1/topics/{topic}/webhooks/{webhook}/test', { params })))
+  const needs = ['send-out', { topic }] as const
+  return (
+    <>
+      <div class="row">
+        <div class="grow">
+          <p class="mono">
+            <span class="faint">POST</span> <ExactText text={url} />
+          </p>
+          <p class="small faint">
+            Signed{headerNames.length > 0 && `, and with ${listText(headerNames)}`}.
+            {formerSecretsUntil && ` A former secret also signs until ${secondText(formerSecretsUntil)}.`}
+          </p>
+        </div>
+        <Button look="small" needs={needs} aria-disabled={test.isRunning} onClick={() => test.run()}>
+          Send a test
+        </Button>
+        <Button look="small" needs={needs} onClick={() => setOpen('change')}>
+          Change receiver
+        </Button>
+        <Button look="small" needs={needs} onClick={() => setOpen('rotate')}>
+          Rotate secret
+        </Button>
+        <Button look="small danger" needs={['manage', { topic }]} onClick={() => setOpen('delete')}>
+          Delete webhook
+        </Button>
+      </div>
+      <div role="status">
+        {test.isRunning && <p class="note">Waiting for the receiver…</p>}
+        {test.result && <TestOutcome {...test.result} />}
+      </div>
+      <ProblemNote problem={test.problem} />
+      {open === 'change' && <PutWebhook topic={topic} webhook={webhook} onClose={onClose} />}
+      {open === 'rotate' && <RotateSecret webhook={webhook} onClose={onClose} />}
+      {open === 'delete' && <DeleteWebhook webhook={webhook} onClose={onClose} />}
+    </>
+  )
+}
+
+function TestOutcome({ delivered, status, reason, durationMs }: Schemas['WebhookTest']) {
+  const span = durationText(Math.max(1, durationMs))
+  if (delivered)
+    return (
+      <p class="note">
+        The receiver accepted the test with status {status}, in {span}.
+      </p>
+    )
+  return (
+    <div class="note trouble">
+      <b>The test failed after {span}.</b>
+      <p>
+        <ExactText text={reason} />
+      </p>
+    </div>
+  )
+}

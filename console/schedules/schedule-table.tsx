@@ -1,0 +1,103 @@
+import { may, whyRefused } from '../api/caller.ts'
+import { draftOf } from '../records/produce/draft.ts'
+import { openProduce } from '../records/produce/produce.tsx'
+import { timingOfSchedule } from '../records/produce/timing.ts'
+import { entryOf, rowOf } from '../records/tail/rows.ts'
+import { Tokens } from '../records/tokens.tsx'
+import { clusterNowMs } from '../ui/clock.ts'
+import { Button } from '../ui/controls.tsx'
+import { Remark } from '../ui/exact/exact-text.tsx'
+import { durationText } from '../ui/format.ts'
+import { secondText } from '../ui/time.ts'
+import type { Scheduled } from './schedule-page.ts'
+
+/** The list is a few seconds old, so a schedule that was due more recently has probably fired. */
+const LATE_MS = 10_000
+
+export interface ScheduleChoice {
+  action: 'run' | 'cancel'
+  schedule: Scheduled
+}
+
+interface TableProps {
+  topic: string
+  items: readonly Scheduled[]
+  canEdit: boolean
+  onChoose: (choice: ScheduleChoice) => void
+}
+
+export function ScheduleTable({ items, ...rest }: TableProps) {
+  if (items.length === 0) return <p class="muted">This page has no schedules left.</p>
+  return (
+    <table class="schedule-table card-table">
+      <thead>
+        <tr>
+          <th class="due">Due</th>
+          <th class="name">Schedule</th>
+          <th class="key">Key</th>
+          <th>Value</th>
+          <td class="action" />
+        </tr>
+      </thead>
+      <tbody>
+        {items.map((schedule) => (
+          <Row key={schedule.name} schedule={schedule} {...rest} />
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> & { schedule: Scheduled }) {
+  const { name, at, cron, timeZone, record } = schedule
+  const { key, cells } = rowOf(entryOf(record, [], []), undefined, [])
+  const mayRead = may('read', { topic })
+  const edit = () => openProduce({ ...draftOf(record), timing: timingOfSchedule(schedule) })
+  const button = (text: string, onClick: () => void) => (
+    <Button look="small" aria-label={`${text}: ${name}`} onClick={onClick}>
+      {text}
+    </Button>
+  )
+  return (
+    <tr>
+      <td class="due">
+        <Due at={at} />
+        <p class="small faint">{secondText(at)}</p>
+      </td>
+      <th scope="row" class="name">
+        <p class="clipped" title={name}>
+          {name}
+        </p>
+        <p class="small faint">{cron === undefined ? 'once' : [<code>{cron}</code>, ` · ${timeZone}`]}</p>
+      </th>
+      <td class="key">
+        <p class="clipped mono">
+          <Tokens tokens={key} />
+        </p>
+      </td>
+      <td>
+        <p class="clipped mono">
+          {mayRead ? <Tokens tokens={cells[0]!} /> : <Remark>you may not read this topic</Remark>}
+        </p>
+      </td>
+      <td class="action">
+        {/* Rows of buttons that are off would drown the list. */}
+        {whyRefused('produce-keys', { topic }) === undefined && (
+          <div class="row">
+            {/* The form cannot express a tombstone, which is also how a hidden record looks. */}
+            {canEdit && record.form && may('produce', { topic }) && button('Edit', edit)}
+            {button('Run now', () => onChoose({ action: 'run', schedule }))}
+            {button('Cancel', () => onChoose({ action: 'cancel', schedule }))}
+          </div>
+        )}
+      </td>
+    </tr>
+  )
+}
+
+function Due({ at }: { at: string }) {
+  const leftMs = Date.parse(at) - clusterNowMs()
+  const span = durationText(Math.ceil(Math.abs(leftMs) / 1_000) * 1_000)
+  if (leftMs < -LATE_MS) return <p class="attention">{span} late</p>
+  return <p>{leftMs > 0 ? `in ${span}` : 'due now'}</p>
+}

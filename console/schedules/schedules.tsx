@@ -1,0 +1,158 @@
+import { useEffect, useState } from 'preact/hooks'
+import { api, body } from '../api/client.ts'
+import { curlFor } from '../api/curl.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { EMPTY_DRAFT } from '../records/produce/draft.ts'
+import { openProduce, produceCount } from '../records/produce/produce.tsx'
+import { newTiming } from '../records/produce/timing.ts'
+import { Button } from '../ui/controls.tsx'
+import { Confirm } from '../ui/dialog.tsx'
+import { plural } from '../ui/format.ts'
+import { docsLink } from '../ui/links.ts'
+import { Pager, usePages } from '../ui/pager.tsx'
+import { Empty, Loaded } from '../ui/states.tsx'
+import { secondText } from '../ui/time.ts'
+import { schedulesOf } from './schedule-page.ts'
+import { ScheduleTable, type ScheduleChoice } from './schedule-table.tsx'
+
+/** The response contains the records themselves, so pages are short. */
+const PAGE_SIZE = 20
+const REFRESH_MS = 3_000
+
+/** The tab of a topic. Its page has the dialog that creates and edits schedules. */
+export function TopicSchedules({ topic: { name } }: { topic: { name: string } }) {
+  return <Schedules topic={name} canEdit />
+}
+
+/** The number of schedules, and why due ones wait. */
+export function useScheduleStatus(topic: string) {
+  const params = { path: { topic }, query: { limit: 1 } }
+  return useQuery(
+    topic,
+    (signal) => body(api.GET('/v1/topics/{topic}/schedules', { params, signal })),
+    REFRESH_MS,
+  )
+}
+
+export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?: boolean }) {
+  const { query, pager } = usePages(
+    `${topic} schedules`,
+    async (page, signal) => {
+      const params = { path: { topic }, query: { limit: PAGE_SIZE, ...page } }
+      const call = api.GET('/v1/topics/{topic}/schedules', { params, signal, parseAs: 'text' })
+      return schedulesOf(await body(call))
+    },
+    REFRESH_MS,
+  )
+  const [choice, setChoice] = useState<ScheduleChoice>()
+  const [result, setResult] = useState<string>()
+  useEffect(() => void (query.data && query.reload()), [produceCount.value])
+  const onClose = (): void => {
+    setChoice(undefined)
+    query.reload()
+  }
+  const create = canEdit && (
+    <Button
+      needs={['produce', { topic }]}
+      onClick={() => openProduce({ ...EMPTY_DRAFT, timing: newTiming('delay') })}
+    >
+      Schedule a record
+    </Button>
+  )
+  return (
+    <div class="schedules">
+      <div role="status">{result && <p class="note">{result}</p>}</div>
+      <Loaded query={query}>
+        {({ items, total, problem }) =>
+          total > 0 ? (
+            <>
+              <div class="list-head row">
+                <p class="grow muted">
+                  <b>{plural(total, 'schedule')}</b>, by due time.{' '}
+                  {canEdit
+                    ? 'Readers see a record once it is due.'
+                    : `They belong to ${topic}, so every group gets their records.`}
+                </p>
+                {create}
+              </div>
+              {problem !== undefined && (
+                <div class="note trouble" role="alert">
+                  <b>Records that are due have to wait.</b>
+                  <p>{problem.replace(/^[a-z-]+: /, '')} They follow once that is over.</p>
+                </div>
+              )}
+              <ScheduleTable {...{ topic, items, canEdit }} onChoose={setChoice} />
+              <Pager {...pager} size={PAGE_SIZE} />
+            </>
+          ) : canEdit ? (
+            <Empty title="No record is scheduled">
+              <p class="muted">
+                <a href={docsLink('schedules')}>A schedule</a> appends a record to this topic after a delay,
+                at a time, or again and again.
+              </p>
+              {create}
+            </Empty>
+          ) : (
+            <p class="muted">No record is scheduled.</p>
+          )
+        }
+      </Loaded>
+      {choice && <ScheduleDialog {...choice} topic={topic} onDone={setResult} onClose={onClose} />}
+    </div>
+  )
+}
+
+interface DialogProps extends ScheduleChoice {
+  topic: string
+  /** Gets the outcome in words. */
+  onDone: (text: string) => void
+  onClose: () => void
+}
+
+function ScheduleDialog({ action, schedule: { name, at, cron }, topic, onDone, onClose }: DialogProps) {
+  const url = `/v1/topics/${topic}/schedules/${name}`
+  const params = { path: { topic, schedule: name } }
+  const run = async (): Promise<void> => {
+    await api.POST('/v1/topics/{topic}/schedules/{schedule}/run', { params })
+    onDone(`The schedule ${name} is due now.`)
+  }
+  const cancel = async (): Promise<void> =>
+    onDone(cancelText(await body(api.DELETE('/v1/topics/{topic}/schedules/{schedule}', { params }))))
+  return action === 'run' ? (
+    <Confirm
+      title={`Run ${name} now`}
+      verb="Run now"
+      command={curlFor(`POST ${url}/run`)}
+      act={run}
+      onClose={onClose}
+    >
+      <p>
+        Its record is appended to <b>{topic}</b> at once
+        {cron === undefined
+          ? `, instead of at ${secondText(at)}.`
+          : '. Then it continues with its next turn.'}
+      </p>
+    </Confirm>
+  ) : (
+    <Confirm
+      title={`Cancel ${name}`}
+      verb="Cancel the schedule"
+      back="Keep it"
+      command={curlFor(`DELETE ${url}`)}
+      act={cancel}
+      onClose={onClose}
+    >
+      <p>
+        Its record is not appended at {secondText(at)}
+        {cron !== undefined && ', nor at any later turn'}. This cannot be undone.
+      </p>
+    </Confirm>
+  )
+}
+
+function cancelText({ schedule, outcome }: Schemas['ScheduleCancellation']): string {
+  return outcome === 'cancelled'
+    ? `The schedule ${schedule} is cancelled.`
+    : `It was too late to cancel ${schedule}: its record has been appended.`
+}
