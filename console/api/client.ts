@@ -9,7 +9,10 @@ import { problemIn } from './problem.ts'
 /** Longer than a broker needs to report that the outcome of a write is unknown. */
 const TIMEOUT_MS = 10_000
 /** The test of a webhook also waits for the receiver. */
-const WEBHOOK_TEST = { path: /\/webhooks\/[^/]+\/test$/, timeoutMs: TIMEOUT_MS + WEBHOOK_GROUP_CONFIG.timeoutMs }
+const WEBHOOK_TEST = {
+  path: /\/webhooks\/[^/]+\/test$/,
+  timeoutMs: TIMEOUT_MS + WEBHOOK_GROUP_CONFIG.timeoutMs,
+}
 
 /** Stands in for the login cookie at other brokers. It exists only in memory. */
 export const token = signal<string | undefined>(undefined)

@@ -108,3 +108,11 @@ test('a deletion says how many records it takes, and what it cannot count', () =
   )
   assert.ok(!isHarmless(lossAtLimits(topicOf([{}]).partitions, 1_200)))
 })
+
+test('the end of a restore warns of the retention and the compaction that then begin', () => {
+  const config = configOf({ cleanup: 'compact-delete', retentionMs: WEEK_MS })
+  assert.match(
+    warningOf({ ...config, origin: 'backup 7' }, config) ?? '',
+    /restore cannot continue.*all records but the latest.*older than 7 days will be deleted/,
+  )
+})

@@ -104,6 +104,20 @@ export async function accessibilityFindings(page: Page): Promise<string[]> {
   return [...findings, ...(await layoutFindings(page))]
 }
 
+/** The findings on a dark phone, and then on a light desktop, which stays. */
+export async function findingsInBothLooks(page: Page): Promise<string[]> {
+  const findings: string[] = []
+  for (const [viewport, colorScheme] of [
+    [PHONE, 'dark'],
+    [DESKTOP, 'light'],
+  ] as const) {
+    await page.setViewportSize(viewport)
+    await page.emulateMedia({ colorScheme })
+    findings.push(...(await accessibilityFindings(page)))
+  }
+  return findings
+}
+
 /** The findings of the only rules whose result depends on the theme. */
 export function colorFindings(page: Page): Promise<string[]> {
   return axeFindings(page, { runOnly: ['color-contrast', 'link-in-text-block'] })
