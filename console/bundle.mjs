@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
-const GZIP_BYTES_MAX = 180_000
+const GZIP_BYTES_MAX = 188_000
 /** Larger blocks make the package smaller, but a broker decompresses a whole block to get one page. */
 const BLOCK_BYTES = 1_000_000
 

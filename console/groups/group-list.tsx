@@ -115,7 +115,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
         <tr>
           <th>Group</th>
           {showsTopic && <th class="wide-only">Topic</th>}
-          <th class="wide-only">Mode</th>
+          <th class="mode wide-only">Mode</th>
           <th class="state">State</th>
           <th class="number">Lag</th>
           <th class="number wide-only">Oldest</th>
@@ -153,7 +153,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
                   <a href={topicLink(topic)}>{topic}</a>
                 </td>
               )}
-              <td class="wide-only muted">{webhookNameOf(name) === undefined ? mode : 'webhook'}</td>
+              <td class="clipped wide-only muted">{webhookNameOf(name) === undefined ? mode : 'webhook'}</td>
               <td>
                 <StateName verdict={verdict} />
               </td>

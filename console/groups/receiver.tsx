@@ -38,7 +38,7 @@ export function Receiver({ query, onChanged }: { query: Query<Webhook>; onChange
         <p class="note attention">There is no webhook of this name, so nothing is sent.</p>
       ) : (
         <Loaded query={query} lines={1}>
-          {(webhook) => <Details webhook={webhook} onChanged={onChanged} />}
+          {(webhook) => <Details key={webhook.url} webhook={webhook} onChanged={onChanged} />}
         </Loaded>
       )}
     </div>
@@ -63,8 +63,10 @@ function Details({ webhook, onChanged }: { webhook: Webhook; onChanged: () => vo
             <span class="faint">POST</span> <ExactText text={url} />
           </p>
           <p class="small faint">
-            Signed{headerNames.length > 0 && `, and with ${listText(headerNames)}`}.
-            {formerSecretsUntil && ` A former secret also signs until ${secondText(formerSecretsUntil)}.`}
+            Signed
+            {headerNames.length > 0 &&
+              `, with the header${headerNames.length > 1 ? 's' : ''} ${listText(headerNames)}`}
+            .{formerSecretsUntil && ` A former secret also signs until ${secondText(formerSecretsUntil)}.`}
           </p>
         </div>
         <Button look="small" needs={needs} aria-disabled={test.isRunning} onClick={() => test.run()}>

@@ -42,7 +42,7 @@ export function memberEvents(samples: readonly Schemas['GroupLagSample'][]) {
 }
 
 /** Sums up all pages of a list. `noun` names what a search has left of it. */
-export function groupsText({ totals, incomplete }: Schemas['GroupList'], noun = 'group'): string {
+export function groupsText({ totals, incomplete }: Partial<Schemas['GroupList']>, noun = 'group'): string {
   const { groups = 0, problems = 0, warnings = 0 } = totals ?? {}
   const count = problems + warnings
   if (incomplete)

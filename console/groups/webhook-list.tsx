@@ -8,6 +8,7 @@ import { docsLink, groupLink } from '../ui/links.ts'
 import { Pager, usePages } from '../ui/pager.tsx'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { StateName } from '../ui/verdict.tsx'
+import { groupsText } from './state.ts'
 import { PutWebhook } from './webhook-changes.tsx'
 
 const REFRESH_MS = 3_000
@@ -42,7 +43,8 @@ export function TopicWebhooks({ topic: { name: topic } }: { topic: { name: strin
             <>
               <div class="list-head row">
                 <p class="grow muted">
-                  Open a webhook to test or pause it, and to replay its parked records.
+                  {page === 0 && !pager.hasNext && <b>{summaryOf(items)}</b>} Open a webhook to test or pause
+                  it, and to replay its parked records.
                 </p>
                 {create}
               </div>
@@ -55,6 +57,12 @@ export function TopicWebhooks({ topic: { name: topic } }: { topic: { name: strin
       {isCreating && <PutWebhook topic={topic} onClose={() => setCreating(false)} />}
     </>
   )
+}
+
+function summaryOf(webhooks: readonly Schemas['Webhook'][]): string {
+  const count = (level: string) => webhooks.filter(({ verdict }) => verdict.level === level).length
+  const totals = { groups: webhooks.length, problems: count('problem'), warnings: count('warning') }
+  return groupsText({ totals }, 'webhook')
 }
 
 function WebhookTable({ webhooks }: { webhooks: readonly Schemas['Webhook'][] }) {

@@ -147,14 +147,14 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
         {hadRecords && 'The earlier ones have expired or were removed. '}Produce one, and it appears here at
         once.
       </p>
+      <Button needs={['produce', { topic }]} onClick={() => openProduce()}>
+        Produce a record
+      </Button>
       <CodeLine code={curlOf({ ...target, body: 'hello' })} />
       <p class="muted">
         Or <a href={docsLink('shippers')}>ship a log file</a>. Each line becomes a record.
       </p>
       <CodeLine code={curlOf({ ...target, path: `/v1/topics/${topic}/lines`, file: 'app.log' })} />
-      <Button needs={['produce', { topic }]} onClick={() => openProduce()}>
-        Produce a record
-      </Button>
     </Empty>
   )
 }

@@ -68,10 +68,11 @@ function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> &
         <p class="clipped" title={name}>
           {name}
         </p>
-        <p class="small faint">{cron === undefined ? 'once' : [<code>{cron}</code>, ` · ${timeZone}`]}</p>
+        <p class="small faint">{cron === undefined ? 'once' : [<code>{cron}</code>, ` ${timeZone}`]}</p>
       </th>
       <td class="key">
         <p class="clipped mono">
+          {key.length > 0 && <span class="faint phone-only">Key </span>}
           <Tokens tokens={key} />
         </p>
       </td>

@@ -78,8 +78,8 @@ export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?:
               </div>
               {problem !== undefined && (
                 <div class="note trouble" role="alert">
-                  <b>Records that are due have to wait.</b>
-                  <p>{problem.replace(/^[a-z-]+: /, '')} They follow once that is over.</p>
+                  <b>Records that are due are still waiting.</b>
+                  <p>{problem.replace(/^[a-z-]+: /, '')} They are appended as soon as that is possible.</p>
                 </div>
               )}
               <ScheduleTable {...{ topic, items, canEdit }} onChoose={setChoice} />

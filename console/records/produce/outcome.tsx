@@ -25,9 +25,11 @@ export function ReceiptText({
         <b>Scheduled for {secondText(receipt.at)}</b>
         <p class="muted">
           {receipt.duplicate
-            ? 'An earlier request had the same Idempotency-Key. '
-            : receipt.status === 200 && 'It has replaced the schedule of this name. '}
-          Its name is <code>{receipt.schedule}</code>.{' '}
+            ? 'An earlier request with the same Idempotency-Key has stored the schedule'
+            : receipt.status === 200
+              ? 'It has replaced the schedule'
+              : 'The name of its schedule is'}{' '}
+          <code>{receipt.schedule}</code>.{' '}
           <a href={topicLink(topic.name, { tab: 'schedules' })} onClick={onLeave}>
             Show the schedules
           </a>

@@ -53,18 +53,19 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
   useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
   const { timing = newTiming('now') } = draft
   const isValid = headerMistake(draft) === undefined && isComplete(timing) && topic.config.origin === null
+  const title = initial.timing?.kept ? `Edit a schedule of ${topic.name}` : `Produce to ${topic.name}`
   const submit = (event: Event): void => {
     event.preventDefault()
     if (isValid) action.run()
   }
   return (
-    <Dialog label={`Produce to ${topic.name}`} class="produce" isBusy={action.isRunning} onClose={onClose}>
+    <Dialog label={title} class="produce" isBusy={action.isRunning} onClose={onClose}>
       <form
         class="stack"
         onSubmit={submit}
         onKeyDown={(event) => event.key === 'Enter' && (event.metaKey || event.ctrlKey) && submit(event)}
       >
-        <h2>Produce to {topic.name}</h2>
+        <h2>{title}</h2>
         <Preface topic={topic} initial={initial} />
         <DraftFields draft={draft} edit={edit} />
         <TimingFields timing={timing} onChange={(next) => edit({ timing: next })} />
@@ -102,8 +103,8 @@ function Preface({ topic: { config }, initial }: Omit<ProduceDialogProps, 'onClo
       <div class="note attention">
         <b>This topic is being restored, and accepts no other records.</b>
         <p>
-          Wait for the restore. If it was interrupted, run its command again, or clear the setting origin to
-          keep the topic as it is.
+          Wait for the restore. If it was interrupted, run its command again, or clear the setting{' '}
+          <code>origin</code> to keep the topic as it is.
         </p>
       </div>
     )

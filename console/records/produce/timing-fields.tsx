@@ -1,4 +1,4 @@
-import { SCHEDULE_NAME } from '../../../src/services/schedules/port/schedules.ts'
+import { SCHEDULE_NAME } from '../../../src/services/schedules/port/name.ts'
 import { Field, Segmented, TextField } from '../../ui/controls.tsx'
 import { inputTime, parseInputTime, zoneName } from '../../ui/time.ts'
 import type { Timing } from './timing.ts'
@@ -21,13 +21,15 @@ export function isComplete({ kind, name, delay, atMs }: Timing): boolean {
 
 export function TimingFields({ timing, onChange }: { timing: Timing; onChange: (timing: Timing) => void }) {
   const { kind, name, atMs } = timing
+  // Now would append a copy, and leave the edited schedule as it is.
+  const kinds = timing.kept ? KINDS.slice(1) : KINDS
   const edit = (change: Partial<Timing>) => onChange({ ...timing, ...change })
   return (
     <>
       <div class="field">
         <span>Deliver</span>
         <div>
-          <Segmented label="Deliver" options={KINDS} value={kind} onChange={(next) => edit({ kind: next })} />
+          <Segmented label="Deliver" options={kinds} value={kind} onChange={(next) => edit({ kind: next })} />
         </div>
       </div>
       {kind !== 'now' && (

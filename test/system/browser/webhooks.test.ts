@@ -57,6 +57,7 @@ test('webhooks, traces and restores', WITH_BROWSER, async (t) => {
     await see('The receiver will no longer get Authorization.')
     await dialog.getByLabel('URL').fill(`${receiver.url}/new`)
     await press('Change')
+    await page.locator('.receiver .exact').getByText('/new').waitFor()
     assert.equal((await sendTest()).path, '/new')
   })
 

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
+import { SCHEDULE_NAME } from '../../../services/schedules/port/name.ts'
 import {
-  SCHEDULE_NAME,
   SCHEDULE_YEARS_MAX,
   type ScheduleChange,
   type ScheduleTiming,

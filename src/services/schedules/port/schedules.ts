@@ -4,7 +4,6 @@ import type { Topic } from '../../../base/topic.ts'
 import type { KeyPattern } from '../../access/key-patterns.ts'
 import type { TextOrBytes } from '../../log/port/record.ts'
 
-export const SCHEDULE_NAME = /^\w[\w.:@-]{0,199}$/
 export const SCHEDULE_YEARS_MAX = 10
 
 /** Tests lower these. */
