@@ -173,7 +173,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
   )
 }
 
-/** A webhook's own name stands out, but the prefix stays, because searches and commands need it. */
+/** A webhook's own name is bold, but the prefix stays, because searches and commands need it. */
 function GroupName({ name }: { name: string }) {
   const own = webhookNameOf(name) || name
   if (own === name) return <>{name}</>

@@ -47,7 +47,7 @@ export function Schedules({ topic, canEdit = false }: { topic: string; canEdit?:
   )
   const [choice, setChoice] = useState<ScheduleChoice>()
   const [result, setResult] = useState<string>()
-  useEffect(() => void (query.data && query.reload()), [produceCount.value])
+  useEffect(() => void (query.data !== undefined && query.reload()), [produceCount.value])
   const onClose = (): void => {
     setChoice(undefined)
     query.reload()
