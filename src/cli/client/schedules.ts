@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
-import { SCHEDULE_NAME } from '../../services/schedules/port/schedules.ts'
+import { SCHEDULE_NAME } from '../../services/schedules/port/name.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { durationText } from '../process/text.ts'
 import { checkedSegment } from './calls.ts'
