@@ -31,8 +31,6 @@ export interface AgreedTime {
  */
 export class ClusterTime {
   readonly own: SteadyClock
-  /** Whether heartbeats tell the peers of a jump, for their `agreed`. It needs feature level 3. */
-  sharesJumps = false
   readonly #options: Clocks
   /** Undefined until the peer's first reading. */
   readonly #peers = new Map<BrokerId, Reading | undefined>()
@@ -80,7 +78,7 @@ export class ClusterTime {
   reading(): Pick<Heartbeat, 'wallMs' | 'jumpMs'> {
     const wallMs = this.ownMs
     const jumpMs = Math.round(this.own.ignoredMs)
-    return this.sharesJumps && jumpMs !== 0 ? { wallMs, jumpMs } : { wallMs }
+    return jumpMs === 0 ? { wallMs } : { wallMs, jumpMs }
   }
 
   /** The correction applied to the local clock; 0 unless a majority contradicts it. */

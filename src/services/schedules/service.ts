@@ -76,7 +76,6 @@ class Leaders {
   watch(shards: readonly PartitionPlacement[]): void {
     if (this.#isWatching) return
     this.#isWatching = true
-    this.#node.time.sharesJumps = true
     for (const { group } of shards) this.#follow(group).catch(this.#node.fatal)
   }
 

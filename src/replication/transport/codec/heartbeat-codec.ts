@@ -1,15 +1,13 @@
 import {
-  bool,
   ranged,
   checked,
   listOf,
-  mapped,
   shortText,
   struct,
-  trailing,
   u8,
   u16,
   u64,
+  type Layout,
 } from '../../../base/codec/layout.ts'
 import type { BrokerId, StoreId } from '../../../base/ids.ts'
 import type { Heartbeat, SeenStore, StoreReport, StoreStart } from '../../../consensus/detector/heartbeat.ts'
@@ -19,6 +17,9 @@ const STALLED = 1
 const DRAINING = 2
 const FENCED = 4
 const FULL = 8
+/** With either of these, the size of the jump follows the heartbeat. Older readers ignore it. */
+const JUMPED_AHEAD = 16
+const JUMPED_BACK = 32
 
 const storeId = checked<string, StoreId>(
   shortText,
@@ -40,34 +41,34 @@ const PACKED = struct({
     view: struct({ bootId: shortText, lost: u64 }),
     seen: listOf(u8, struct<SeenStore>({ storeId, bootId: shortText, lsn: u64 })),
   }),
-  jump: trailing(struct({ isBack: bool, ms: u64 })),
 })
 
-export const HEARTBEAT = mapped(
-  PACKED,
-  ({ bootId, sequence, acknowledged, wallMs, heard, stalled, draining, full, store, jumpMs }: Heartbeat) => {
+export const HEARTBEAT: Layout<Heartbeat> = {
+  write(
+    writer,
+    { bootId, sequence, acknowledged, wallMs, heard, stalled, draining, full, store, jumpMs = 0 },
+  ) {
     const pulse = (stalled ? STALLED : 0) | (draining ? DRAINING : 0) | (full ? FULL : 0)
-    return {
+    const jump = (jumpMs > 0 ? JUMPED_AHEAD : 0) | (jumpMs < 0 ? JUMPED_BACK : 0)
+    const flags = pulse | jump | (store.isFenced ? FENCED : 0)
+    PACKED.write(writer, { bootId, sequence, acknowledged, wallMs, heard, flags, store })
+    if (jump !== 0) writer.u64(Math.abs(jumpMs))
+  },
+  read(reader) {
+    const { bootId, sequence, acknowledged, wallMs, heard, flags, store } = PACKED.read(reader)
+    const heartbeat = {
       bootId,
       sequence,
       acknowledged,
       wallMs,
       heard,
-      flags: pulse | (store.isFenced ? FENCED : 0),
-      store,
-      jump: jumpMs === undefined ? undefined : { isBack: jumpMs < 0, ms: Math.abs(jumpMs) },
+      stalled: (flags & STALLED) !== 0,
+      draining: (flags & DRAINING) !== 0,
+      full: (flags & FULL) !== 0,
+      store: Object.assign(store, { isFenced: (flags & FENCED) !== 0 }),
     }
+    const jump = flags & (JUMPED_AHEAD | JUMPED_BACK)
+    if (jump !== JUMPED_AHEAD && jump !== JUMPED_BACK) return heartbeat
+    return { ...heartbeat, jumpMs: jump === JUMPED_BACK ? -reader.u64() : reader.u64() }
   },
-  ({ bootId, sequence, acknowledged, wallMs, heard, flags, store, jump }) => ({
-    bootId,
-    sequence,
-    acknowledged,
-    wallMs,
-    heard,
-    stalled: (flags & STALLED) !== 0,
-    draining: (flags & DRAINING) !== 0,
-    full: (flags & FULL) !== 0,
-    store: Object.assign(store, { isFenced: (flags & FENCED) !== 0 }),
-    ...(jump && { jumpMs: jump.isBack ? -jump.ms : jump.ms }),
-  }),
-)
+}
