@@ -48,6 +48,9 @@ def write_adapted_document(file):
         for operation in operations.values():
             operation.pop("security", None)
             parameters += operation.get("parameters", [])
+            # The generator would declare this body as a str, and then use it as a file.
+            if lines := operation.get("requestBody", {}).get("content", {}).get("application/x-ndjson"):
+                lines["schema"] = {"type": "string", "format": "binary"}
     for parameter in parameters:
         # The generator skips an operation with such a header.
         if parameter.get("in") == "header" and parameter["schema"].get("format") == "date-time":
