@@ -93,7 +93,8 @@ function draftsOf(
       hint: `A record of this topic has at most ${recordBytesMax} bytes, and this topic takes no pieces of lines. Shorten the line, or raise recordBytesMax with PATCH.`,
       facts: { line: number, recordBytesMax },
     })
-  const fitsKey = room >= PIECE_BYTES_MIN + PIECE_HEADER_BYTES
+  // Each piece repeats the key, so a long key would multiply the bytes that the caller has paid for.
+  const fitsKey = room >= Math.max(PIECE_BYTES_MIN + PIECE_HEADER_BYTES, recordBytesMax / 2)
   const pieces = piecesOf(line, (fitsKey ? room : recordBytesMax) - PIECE_HEADER_BYTES)
   return pieces.map((piece, index) => ({
     ...draftOf(piece, fitsKey ? key : undefined, false),

@@ -102,6 +102,17 @@ test('a line that is too long is stored in pieces, which join to the line', asyn
   )
 })
 
+test('the pieces of a line do not repeat a key that would fill most of each', async (t) => {
+  const opened = await openWithTopic(t)
+  await opened.ports.topics.change('t', { recordBytesMax: 1_000 })
+  const long = JSON.stringify({ host: 'h'.repeat(700), message: 'm'.repeat(2_000) })
+  await opened.call('POST', `${LINES}?key=/host`, sent(long, {}))
+  assert.deepEqual(
+    (await recordsOf(opened)).map(({ key }) => key),
+    [undefined, undefined, undefined],
+  )
+})
+
 test('a retry with the Idempotency-Key stores only what is missing, whatever its compression and trace', async (t) => {
   const opened = await openWithTopic(t, { partitions: 3 })
   const { call, refused, ports } = opened
