@@ -8,6 +8,7 @@ import {
   listOf,
   mapped,
   oneOf,
+  optional,
   ranged,
   sizedBytes,
   struct,
@@ -59,16 +60,6 @@ export interface Progress {
   readonly backlogs: readonly Pick<Backlog, 'partition' | 'key' | 'from' | 'last' | 'count'>[]
 }
 
-function maybe<Value>(layout: Layout<Value>): Layout<Value | undefined> {
-  return {
-    write(to, value) {
-      to.boolean(value !== undefined)
-      if (value !== undefined) layout.write(to, value)
-    },
-    read: (from) => (from.boolean() ? layout.read(from) : undefined),
-  }
-}
-
 const upTo = <Item>(countMax: number, item: Layout<Item>) => listOf(ranged(u32, 0, countMax), item)
 const text = (bytesMax: number) =>
   mapped<string, Uint8Array>(
@@ -81,7 +72,7 @@ const INT32 = mapped<number, number>(
   (value) => value >>> 0,
   (raw) => raw | 0,
 )
-const FAILURES = { attempts: u32, expiries: u32, reason: maybe(u16) }
+const FAILURES = { attempts: u32, expiries: u32, reason: optional(u16) }
 
 /** Backups and the log store this layout. A change needs a new version, and must still read the old one. */
 const PROGRESS = struct<Progress>({
@@ -93,8 +84,8 @@ const PROGRESS = struct<Progress>({
       ...FAILURES,
       retryInMs: u64,
       isUnset: bool,
-      metadata: maybe(text(3 * KAFKA_GROUP_LIMITS.offsetMetadataChars)),
-      leaderEpoch: maybe(INT32),
+      metadata: optional(text(3 * KAFKA_GROUP_LIMITS.offsetMetadataChars)),
+      leaderEpoch: optional(INT32),
     }),
   ),
   records: upTo(
@@ -104,7 +95,7 @@ const PROGRESS = struct<Progress>({
       offset: u64,
       isParked: bool,
       timeMs: u64,
-      key: maybe(u32),
+      key: optional(u32),
       ...FAILURES,
     }),
   ),
