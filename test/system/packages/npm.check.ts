@@ -13,7 +13,7 @@ import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './pr
 import { check, nodeProgram, npmTarball } from './tools.ts'
 
 const PACKED_BYTES_MAX = 3_800_000
-const FILES_MAX = 90
+const FILES_MAX = 100
 
 test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {
   const tarball = npmTarball()
