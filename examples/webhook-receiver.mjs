@@ -1,5 +1,5 @@
 // Receives the requests of a webhook, checks their signatures, and prints each record. It needs only Node:
-//   SECRET=whsec_… node webhook-receiver.mjs
+//   SECRET=whsec_… PORT=3000 node webhook-receiver.mjs
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { createServer } from 'node:http'
 import { buffer } from 'node:stream/consumers'
