@@ -85,7 +85,7 @@ export class S3Store implements BackupStore {
     return (this.#prefix + name).split('/').map(encodeURIComponent).join('/')
   }
 
-  /** The body of the response, or undefined if there is no such object. */
+  /** The body of the response, or undefined if the object does not exist. */
   #send(method: string, path: string, body?: Uint8Array<ArrayBuffer>): Promise<Buffer | undefined> {
     // The server checks the body against this hash.
     const hash = createHash('sha256').update(body ?? '')

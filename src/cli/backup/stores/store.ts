@@ -12,10 +12,10 @@ export interface BackupStore {
   readonly target: string
   /** Creates or replaces a file. It appears whole or not at all, and is durable when the call returns. */
   put(name: string, bytes: Uint8Array<ArrayBuffer>): Promise<void>
-  /** Undefined if there is no such file. */
+  /** Returns undefined if the file does not exist. */
   get(name: string): Promise<Buffer | undefined>
   /** All files below a folder, at any depth. */
   list(folder: string): Promise<StoredFile[]>
-  /** Does nothing if there is no such file. */
+  /** Succeeds even if the file does not exist. */
   remove(name: string): Promise<void>
 }

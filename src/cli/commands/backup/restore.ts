@@ -85,7 +85,7 @@ function accessNames({ keys, issuers }: SavedAccess): (readonly [id: string, nam
   ]
 }
 
-/** A key that was revoked after the backup must not return unnoticed, so there is no default. Errors: `usage`. */
+/** A key that was revoked after the backup must not return unnoticed, so the user must choose. Errors: `usage`. */
 function chosenAccess(
   run: BackupRun,
   backup: Manifest,

@@ -48,7 +48,7 @@ export class PartitionTransactions {
   firstOpenOffset = Infinity
   #hasChanges = false
 
-  /** From this offset on, there is no marker, no aborted record, and no gap of a restore. */
+  /** From this offset on, the log has no markers, aborted records or gaps from a restore. */
   get gapsBelow(): number {
     return this.#gapsBelow.value
   }
