@@ -7,8 +7,8 @@ import { currentBroker } from '../api/connection.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
 import { clusterNowMs } from '../ui/clock.ts'
-import { Button, CodeLine, Segmented, TextField } from '../ui/controls.tsx'
-import { Confirm, Dialog, DialogHead, lastingDialog } from '../ui/dialog.tsx'
+import { CodeLine, Segmented, TextField } from '../ui/controls.tsx'
+import { Confirm, lastingDialog, SecretDialog } from '../ui/dialog.tsx'
 import { Grants, GrantsEditor, NEW_PERMISSION } from './grants.tsx'
 import { grantsOf, type Permission } from './rights.ts'
 import { behindText, firstCommand } from './sentences.ts'
@@ -80,36 +80,25 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
   )
 }
 
-/** Only its button closes this, because a stray click would lose the secret. */
 function Secret({ created }: { created: Schemas['CreatedKey'] }) {
   const { name, key, grants } = created
-  const close = () => (lastingDialog.value = undefined)
   const { purpose, command } = firstCommand(grants, currentBroker.value.url)
   const behind = behindText(created, 'rejects the key')
   return (
-    <Dialog label={`The key ${name}`} isBusy onClose={close}>
-      <div class="stack">
-        <DialogHead title={`The key ${name} is ready`} />
-        <div class="field secret">
-          <p>
-            <b>Copy it now.</b> The cluster stores only a hash, so it cannot show it again.
-          </p>
-          <CodeLine code={key} />
-        </div>
-        <p class="muted">
-          It may <Grants grants={grants} />
-        </p>
-        <div class="field">
-          <span>Try it: this {purpose}</span>
-          <CodeLine code={`export SYNOD_KEY=${key}\n${command}`} />
-        </div>
-        {behind && <p class="note attention">{behind}</p>}
-        <div class="row">
-          <Button look="primary" onClick={close}>
-            I have stored it
-          </Button>
-        </div>
+    <SecretDialog
+      label={`The key ${name}`}
+      title={`The key ${name} is ready`}
+      secret={key}
+      reason="The cluster stores only a hash, so it cannot show it again."
+    >
+      <p class="muted">
+        It may <Grants grants={grants} />
+      </p>
+      <div class="field">
+        <span>Try it: this {purpose}</span>
+        <CodeLine code={`export SYNOD_KEY=${key}\n${command}`} />
       </div>
-    </Dialog>
+      {behind && <p class="note attention">{behind}</p>}
+    </SecretDialog>
   )
 }

@@ -7,8 +7,8 @@ import { curlFor } from '../api/curl.ts'
 import { problemIn } from '../api/problem.ts'
 import type { Schemas } from '../api/types.ts'
 import { headerLines, headerMistake } from '../records/produce/draft.ts'
-import { Button, CodeLine, Field, Segmented, TextField } from '../ui/controls.tsx'
-import { Confirm, Dialog, DialogHead, lastingDialog } from '../ui/dialog.tsx'
+import { Field, Segmented, TextField } from '../ui/controls.tsx'
+import { Confirm, lastingDialog, SecretDialog } from '../ui/dialog.tsx'
 import { listText } from '../ui/format.ts'
 import { docsLink, groupLink, topicLink } from '../ui/links.ts'
 import { go } from '../ui/router.ts'
@@ -213,33 +213,21 @@ export function DeleteWebhook({ webhook, onClose }: WebhookDialogProps) {
   )
 }
 
-/** Only its button closes this, because a stray click would lose the secret. */
 function Secret({ webhook: { name, secret = '', formerSecretsUntil } }: { webhook: Webhook }) {
-  const close = () => (lastingDialog.value = undefined)
   return (
-    <Dialog label={`The secret of ${name}`} isBusy onClose={close}>
-      <div class="stack">
-        <DialogHead title={`The secret of ${name}`} />
-        <div class="field secret">
-          <p>
-            <b>Copy it now.</b> The cluster does not show it again.
-          </p>
-          <CodeLine code={secret} />
-        </div>
-        <p class="muted">
-          The receiver needs it to{' '}
-          <a href={docsLink('webhooks#check-the-signature')} target="_blank">
-            check the signature
-          </a>{' '}
-          of each request.
-          {formerSecretsUntil && ` The former secret also signs until ${secondText(formerSecretsUntil)}.`}
-        </p>
-        <div class="row">
-          <Button look="primary" onClick={close}>
-            I have stored it
-          </Button>
-        </div>
-      </div>
-    </Dialog>
+    <SecretDialog
+      label={`The secret of ${name}`}
+      secret={secret}
+      reason="The cluster does not show it again."
+    >
+      <p class="muted">
+        The receiver needs it to{' '}
+        <a href={docsLink('webhooks#check-the-signature')} target="_blank">
+          check the signature
+        </a>{' '}
+        of each request.
+        {formerSecretsUntil && ` The former secret also signs until ${secondText(formerSecretsUntil)}.`}
+      </p>
+    </SecretDialog>
   )
 }

@@ -139,3 +139,37 @@ export function Confirm({
     </Dialog>
   )
 }
+
+interface SecretDialogProps {
+  label: string
+  title?: string
+  secret: string
+  /** A sentence on why this is the only chance to copy it. */
+  reason: string
+  /** How to use the secret. */
+  children: ComponentChildren
+}
+
+/** Shows a secret once. Put it into `lastingDialog`. Only its button closes it, because a stray click would lose the secret. */
+export function SecretDialog({ label, title = label, secret, reason, children }: SecretDialogProps) {
+  const close = () => (lastingDialog.value = undefined)
+  return (
+    <Dialog label={label} isBusy onClose={close}>
+      <div class="stack">
+        <DialogHead title={title} />
+        <div class="field secret">
+          <p>
+            <b>Copy it now.</b> {reason}
+          </p>
+          <CodeLine code={secret} />
+        </div>
+        {children}
+        <div class="row">
+          <Button look="primary" onClick={close}>
+            I have stored it
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  )
+}
