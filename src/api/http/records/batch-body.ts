@@ -9,12 +9,12 @@ import {
   type RecordDraft,
   type RecordHeader,
 } from '../../../services/log/port/record.ts'
+import { isHeaderText } from '../../../services/log/port/record-content.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
 import {
   BATCH_RECORDS_MAX,
   checkHeaders,
   checkUnicode,
-  isHeaderText,
   RECORD_HEADERS_MAX,
   type MakeError,
 } from '../../service/produce/record-limits.ts'

@@ -1,12 +1,10 @@
-import { isUtf8 } from 'node:buffer'
-
-import { asBuffer, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import { CONTENT_TYPE_BYTES_MAX } from '../../../services/log/port/record.ts'
+import { contentFault } from '../../../services/log/port/record-content.ts'
 import { decodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
 import type { PlacedDraft } from '../../service/produce/plan.ts'
-import { checkHeaders, checkKey, isHeaderText } from '../../service/produce/record-limits.ts'
+import { checkHeaders, checkKey } from '../../service/produce/record-limits.ts'
 import { fieldError, inFormOfType } from './batch-body.ts'
-import { isJson } from './json-slices.ts'
 import { parseTimestamp, timeText } from './timestamp.ts'
 
 /** Parses the `encoded` of a schedule. A caller can forge it, so it must meet the rules of any record. Errors: 'invalid-field'. */
@@ -26,9 +24,11 @@ export function parseEncoded(text: string): PlacedDraft {
   return { draft: inFormOfType(draft, '/encoded'), partition }
 }
 
-function isWellFormed({ form, value, contentType = '', timestampMs = 0 }: ScheduledRecord): boolean {
-  if (Buffer.byteLength(contentType) > CONTENT_TYPE_BYTES_MAX || !isHeaderText(contentType)) return false
-  if (parseTimestamp(timeText(timestampMs)) !== timestampMs) return false
-  if (form === 'tombstone') return value.length === 0
-  return form === 'bytes' || (isUtf8(value) && (form === 'text' || isJson(asBuffer(value))))
+function isWellFormed(record: ScheduledRecord): boolean {
+  const { contentType = '', timestampMs = 0 } = record
+  return (
+    Buffer.byteLength(contentType) <= CONTENT_TYPE_BYTES_MAX &&
+    parseTimestamp(timeText(timestampMs)) === timestampMs &&
+    contentFault(record) === undefined
+  )
 }

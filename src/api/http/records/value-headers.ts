@@ -1,10 +1,10 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 
 import { isContextHeader } from '../../../services/log/port/context-headers.ts'
+import { isHeaderText } from '../../../services/log/port/record-content.ts'
 import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
 import {
   HEADER_NAME,
-  isHeaderText,
   KEY_BYTES_MAX,
   RECORD_HEADERS_BYTES_MAX,
   RECORD_HEADERS_MAX,

@@ -1,6 +1,3 @@
-import { isUtf8 } from 'node:buffer'
-
-import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { SynodError } from '../../../base/errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
 
@@ -12,20 +9,9 @@ export const RECORD_HEADERS_MAX = 64
 export const RECORD_HEADERS_BYTES_MAX = 8_192
 
 export const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}$/
-/** HTTP headers cannot contain control characters other than tab. */
-// eslint-disable-next-line no-control-regex
-const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
 export const LONE_SURROGATE = /\p{Surrogate}/u
 
 export type MakeError = (detail: string, hint: string) => SynodError
-
-/** Whether an HTTP header can contain the value. */
-export function isHeaderText(value: TextOrBytes | null): boolean {
-  if (value === null) return false
-  return typeof value === 'string'
-    ? !CONTROL.test(value)
-    : isUtf8(value) && !CONTROL.test(asBuffer(value).toString())
-}
 
 /** UTF-8 cannot encode a lone surrogate. Storing a replacement character would silently change the text. */
 export function checkUnicode(text: TextOrBytes, makeError: MakeError): void {

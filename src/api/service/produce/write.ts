@@ -5,11 +5,11 @@ import type { Topic } from '../../../base/topic.ts'
 import { withoutInherited } from '../../../services/log/port/context-headers.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
+import { isHeaderText } from '../../../services/log/port/record-content.ts'
 import type { Caller, Need } from '../caller.ts'
 import { findOrCreateTopic } from '../topics.ts'
 import { authorizeKeys, isKeyProducer } from './key-producers.ts'
 import { allowsGaps, type AppendOptions, type AppendPlan, type PlanPart } from './plan.ts'
-import { isHeaderText } from './record-limits.ts'
 
 /** How long the service waits beyond the log's own timeout. */
 export const DEADLINE_GRACE_MS = 1_000

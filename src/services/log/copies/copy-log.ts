@@ -1,5 +1,3 @@
-import { isUtf8 } from 'node:buffer'
-import { hasJsonSyntax } from '../../../base/codec/json-syntax.ts'
 import { rejectInternalTopic, requireLevel } from '../../../base/errors.ts'
 import { turnOf } from '../../../base/pools/holder.ts'
 import { outOfRange } from '../../../replication/errors.ts'
@@ -19,8 +17,9 @@ import {
   type LogCopies,
   type Segment,
 } from '../port/copy.ts'
+import { contentFault } from '../port/record-content.ts'
 import { encodedRecords, type EncodedRecord } from '../records/committed-batch.ts'
-import { hasStatedForm, readStoredRecord } from '../records/record-codec.ts'
+import { readStoredRecord } from '../records/record-codec.ts'
 import { checkSegment, packSegments, recordsOfSegment, segmentsBetween } from '../records/segments.ts'
 import type { ScanTools } from '../scan/scan.ts'
 import { defineCopyCalls } from './copy-calls.ts'
@@ -31,8 +30,6 @@ const PAGE = { bytes: 1024 * 1024, records: 20_000, reads: 16 }
 const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
 /** In the unit of `pace`, in addition to the bytes. */
 const COST = { record: 32, segment: 1_024 }
-// oxlint-disable-next-line no-control-regex
-const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
 
 type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'> & {
   readonly metadata: { readonly level: number }
@@ -134,21 +131,10 @@ export class CopyLog implements LogCopies {
   }
 }
 
-/** Readers get JSON values and content types unescaped, so a forged record could break their responses. Error: 'invalid-copy'. */
+/** Error: 'invalid-copy'. */
 function checkContent({ offset, appendedAtMs, bytes }: EncodedRecord): void {
-  const { form, value, contentType } = readStoredRecord(bytes, {
-    start: 0,
-    end: bytes.length,
-    offset,
-    appendedAtMs,
-  })
-  if (contentType !== undefined && CONTROL.test(contentType))
-    throw invalidCopy(`The content type of the record at offset ${offset} has control characters.`)
-  if (form === 'bytes' || form === 'tombstone' || !hasStatedForm(bytes)) return
-  if (!isUtf8(value) || (form === 'json' && !hasJsonSyntax(value)))
-    throw invalidCopy(
-      `The value at offset ${offset} claims to be ${form === 'json' ? 'JSON' : 'text'}, but is not.`,
-    )
+  const fault = contentFault(readStoredRecord(bytes, { start: 0, end: bytes.length, offset, appendedAtMs }))
+  if (fault !== undefined) throw invalidCopy(`The record at offset ${offset} ${fault}.`)
 }
 
 /** At least one call, which may have no segments. */

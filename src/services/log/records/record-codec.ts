@@ -7,9 +7,9 @@ import {
   type StoredRecord,
   type TextOrBytes,
 } from '../port/record.ts'
+import { formOfValue } from '../port/record-content.ts'
 import { ABSENT, SPAN, type RecordSpans } from '../port/record-spans.ts'
 import { readU16, readU32, writeU16, writeU32 } from '../../../base/codec/bytes.ts'
-import { hasJsonSyntax, OPEN_BRACE, OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import { SynodError } from '../../../base/errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
@@ -341,11 +341,6 @@ export function timestampOfRecord(record: Buffer): number | undefined {
   return record[0]! & HAS_TIMESTAMP ? readInt53(record, 1) : undefined
 }
 
-/** False if each reader finds the form of the encoded record. */
-export function hasStatedForm(record: Buffer): boolean {
-  return (record[0]! & FORM_UNKNOWN) === 0
-}
-
 export function isTombstoneRecord(record: Buffer): boolean {
   return (record[0]! & FORM_MASK) === TOMBSTONE
 }
@@ -377,20 +372,13 @@ export function readStoredRecord(
   const value = bytes.subarray(reader.at, position.end)
   return {
     offset: position.offset,
-    form: flags & FORM_UNKNOWN ? formOf(value) : FORMS[flags & FORM_MASK]!,
+    form: flags & FORM_UNKNOWN ? formOfValue(value) : FORMS[flags & FORM_MASK]!,
     key,
     value,
     contentType,
     timestampMs,
     headers,
   }
-}
-
-/** The form that HTTP gives a body without a content type. */
-function formOf(value: Buffer): RecordForm {
-  if (!isUtf8(value)) return 'bytes'
-  const first = value[skipBlank(value, 0)]
-  return (first === OPEN_BRACE || first === OPEN_BRACKET) && hasJsonSyntax(value) ? 'json' : 'text'
 }
 
 const NO_HEADERS: StoredRecord['headers'] = []
