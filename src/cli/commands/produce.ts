@@ -4,6 +4,7 @@ import { isatty } from 'node:tty'
 import { Option, type Command } from 'commander'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
+import { GENERATED_NAME_PREFIX } from '../../services/schedules/port/name.ts'
 import { postBatch } from '../client/calls.ts'
 import { isOutcomeUnknown } from '../client/errors.ts'
 import { schedulePath, storeSchedule, type DueOptions } from '../client/schedules.ts'
@@ -105,7 +106,7 @@ async function scheduleLines(
   for (let lineNumber = 1; ; lineNumber++) {
     const [text] = await source.take({ ...BATCH_LIMITS, countMax: 1 })
     if (text === undefined) return
-    const path = schedulePath(topic, randomBytes(12).toString('hex'))
+    const path = schedulePath(topic, GENERATED_NAME_PREFIX + randomBytes(12).toString('hex'))
     const { receipt, line } = await storeSchedule(
       cluster,
       path,

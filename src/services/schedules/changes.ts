@@ -3,7 +3,8 @@ import { hasCode, ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { notLeader } from '../../replication/errors.ts'
-import { includesKeys, patternOfKey } from '../access/key-patterns.ts'
+import { includesKeys, patternOfKey, type KeyPattern } from '../access/key-patterns.ts'
+import { GENERATED_NAME_PREFIX } from './port/name.ts'
 import {
   SCHEDULE_LIMITS,
   type PutSchedule,
@@ -167,11 +168,10 @@ export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder
 
 export function cancelRule(target: ScheduleTarget): ChangeRule {
   return (before) => {
-    if (before === undefined || before.state === 'pending') {
-      const schedule = pendingOf(before, target)
-      return { outcome: 'cancelled', dueMs: schedule.dueMs, write: endedAs('cancelled', schedule) }
-    }
-    return { outcome: before.state === 'appended' ? 'too-late' : 'cancelled', dueMs: before.dueMs }
+    const schedule = reachable(before, target)
+    const { state, dueMs } = schedule
+    if (state === 'pending') return { outcome: 'cancelled', dueMs, write: endedAs('cancelled', schedule) }
+    return { outcome: state === 'appended' ? 'too-late' : 'cancelled', dueMs }
   }
 }
 
@@ -184,22 +184,30 @@ export function runRule(target: ScheduleTarget, nowMs: number): ChangeRule {
 }
 
 /** Errors: 'schedule-not-found'. */
-export function pendingOf(
-  stored: StoredSchedule | undefined,
-  { name, keys }: ScheduleTarget,
-): PendingSchedule {
-  if (stored?.state !== 'pending') throw scheduleNotFound(name, stored?.state)
-  if (keys === undefined) return stored
-  const { key } = recordIn(stored)
-  if (key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))) return stored
+export function pendingOf(stored: StoredSchedule | undefined, target: ScheduleTarget): PendingSchedule {
+  const schedule = reachable(stored, target)
+  if (schedule.state === 'pending') return schedule
+  throw new SynodError(
+    'schedule-not-found',
+    schedule.state === 'appended'
+      ? `The record of schedule '${target.name}' has already been appended.`
+      : `Schedule '${target.name}' was cancelled.`,
+  )
+}
+
+/** Errors: 'schedule-not-found'. */
+function reachable(stored: StoredSchedule | undefined, { name, keys }: ScheduleTarget): StoredSchedule {
+  if (stored !== undefined && (keys === undefined || belongsTo(stored, keys))) return stored
   throw scheduleNotFound(name)
 }
 
-export function scheduleNotFound(name: string, end?: 'appended' | 'cancelled'): SynodError {
-  const detail = {
-    appended: `The record of schedule '${name}' has already been appended.`,
-    cancelled: `Schedule '${name}' was cancelled.`,
-    unknown: `The topic has no schedule '${name}'.`,
-  }[end ?? 'unknown']
-  return new SynodError('schedule-not-found', detail)
+export function scheduleNotFound(name: string): SynodError {
+  return new SynodError('schedule-not-found', `The topic has no schedule '${name}'.`)
+}
+
+function belongsTo(stored: StoredSchedule, keys: readonly KeyPattern[]): boolean {
+  // An end holds no key, so that erasures need not find it. Only a name that cannot be guessed shows whose it is.
+  if (stored.state !== 'pending') return stored.name.startsWith(GENERATED_NAME_PREFIX)
+  const { key } = recordIn(stored)
+  return key !== undefined && keys.some((pattern) => includesKeys(pattern, patternOfKey(key)))
 }

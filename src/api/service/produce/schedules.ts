@@ -4,6 +4,7 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
 import { requireWritableTopic } from '../../../services/log/port/log.ts'
+import { GENERATED_NAME_PREFIX } from '../../../services/schedules/port/name.ts'
 import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
 import type {
   Schedule,
@@ -27,7 +28,7 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly name: string | undefined
   readonly placed: PlacedDraft
   readonly options: AppendOptions
-  /** A backup restores it. It may wait for a topic that takes no records yet. */
+  /** It is a copy, which may wait for a topic that is being restored. */
   readonly isRestored?: boolean
 }
 
@@ -51,11 +52,11 @@ export async function scheduleRecord(
         hint: 'To make retries safe, send an Idempotency-Key.',
       },
     )
-  if (isRestored !== true) requireWritableTopic(topic, true)
+  if (isRestored !== true || topic.config.origin === null) requireWritableTopic(topic, true)
   planAppend(caller, topic, placed, options)
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
   const attempt = [...ownerOf(caller.principal), idempotency?.key ?? randomUUID()]
-  const name = given ?? digestOf(attempt)
+  const name = given ?? GENERATED_NAME_PREFIX + digestOf(attempt)
   const request = {
     ...timing,
     name,

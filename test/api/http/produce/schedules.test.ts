@@ -136,7 +136,7 @@ test('schedules', async (suite) => {
   })
 
   await suite.test('the list is paged by due time, and copies records byte for byte', async (t) => {
-    const [from, to] = [await scene(t, ports, {}, 2), await scene(t, ports, { closed: true }, 2)]
+    const [from, to] = [await scene(t, ports, {}, 2), await scene(t, ports, { origin: 'a copy' }, 2)]
     for (const hours of [3, 1, 2]) await from.put(`in${hours}`, { delay: `${hours}h`, text: 'x' }).expect(201)
     const json = ' {"n": 9007199254740993}\n'
     await from.api
@@ -154,7 +154,7 @@ test('schedules', async (suite) => {
     const items = [...first.items, ...second.items]
     for (const { name, ...rest } of items) await to.put(name, rest).expect(201)
     assert.deepEqual((await to.list('?encoded=true')).items, items)
-    await ports.topics.change(to.name, { closed: false })
+    await ports.topics.change(to.name, { origin: null })
     await to.api.post(`${to.topic}/schedules/${items[3].name}/run`).expect(202)
     await to.appended(3)
     await to.api
@@ -202,6 +202,8 @@ test('schedules', async (suite) => {
     assert.equal((await list()).total, 0)
     const plain = await scene(t, ports, { transactions: false })
     await plain.produce('delay=1s').expect(problem('transactions-disabled'))
+    const copy = { delay: '1s', encoded: encodeScheduled({ ...record, form: 'bytes' }) }
+    await plain.put('a', copy).expect(problem('transactions-disabled'))
   })
 
   await suite.test(

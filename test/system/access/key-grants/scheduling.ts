@@ -28,13 +28,15 @@ export async function testScheduling(t: TestContext, shop: Shop): Promise<void> 
         assert.equal(answer.status, 202)
         return answer
       })
-      assert.equal(
-        (await ask(ada, `DELETE …/schedules/${String(body['schedule'])}`)).body['outcome'],
-        'cancelled',
-      )
+      const cancel = async () =>
+        (await ask(ada, `DELETE …/schedules/${String(body['schedule'])}`)).body['outcome']
+      assert.deepEqual([await cancel(), await cancel()], ['cancelled', 'cancelled'])
       assert.deepEqual(Object.keys((await ask(writer, 'GET …/schedules/bob')).body), ['name', 'at'])
       assert.equal(await status(writer, 'GET …/schedules?encoded=true'), 403)
       assert.equal((await ask(shop.backend.key, 'GET …/schedules/bob')).body['text'], 'secret')
+      assert.equal(await status(writer, 'DELETE …/schedules/bob'), 200)
+      for (const request of ['DELETE …/schedules/bob', 'POST …/schedules/bob/run'])
+        assert.equal((await ask(ada, request)).body['detail'], "The topic has no schedule 'bob'.")
     },
   )
 }
