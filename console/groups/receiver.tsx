@@ -63,7 +63,7 @@ function Details({ webhook, onChanged }: { webhook: Webhook; onChanged: () => vo
             <span class="faint">POST</span> <ExactText text={url} />
           </p>
           <p class="small faint">
-            Signed
+            Each record is one signed request
             {headerNames.length > 0 &&
               `, with the header${headerNames.length > 1 ? 's' : ''} ${listText(headerNames)}`}
             .{formerSecretsUntil && ` A former secret also signs until ${secondText(formerSecretsUntil)}.`}

@@ -1,3 +1,4 @@
+import { GENERATED_NAME_PREFIX } from '../../src/services/schedules/port/name.ts'
 import { may, whyRefused } from '../api/caller.ts'
 import { draftOf } from '../records/produce/draft.ts'
 import { openProduce } from '../records/produce/produce.tsx'
@@ -65,7 +66,10 @@ function Row({ schedule, topic, canEdit, onChoose }: Omit<TableProps, 'items'> &
         <p class="small faint">{secondText(at)}</p>
       </td>
       <th scope="row" class="name">
-        <p class="clipped" title={name}>
+        <p
+          class={name.startsWith(GENERATED_NAME_PREFIX) ? 'clipped small faint mono' : 'clipped'}
+          title={name}
+        >
           {name}
         </p>
         <p class="small faint">{cron === undefined ? 'once' : [<code>{cron}</code>, ` ${timeZone}`]}</p>
