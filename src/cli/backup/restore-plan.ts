@@ -25,6 +25,8 @@ export interface RestoreWishes {
   readonly until?: string | undefined
   readonly replicationFactor?: number | undefined
   readonly retention?: 'keep' | 'off' | undefined
+  /** False leaves them out. */
+  readonly schedules?: boolean | undefined
 }
 
 export interface PlannedTopic {
@@ -54,12 +56,14 @@ export async function planRestore(
   backup: Manifest,
   wishes: RestoreWishes,
 ): Promise<RestorePlan> {
-  const { until, rename = new Map<string, string>() } = wishes
-  const saved = backup.topics.filter(({ name }) => isTopicChosen(name, wishes.topics))
+  const { until, schedules = true, rename = new Map<string, string>() } = wishes
+  const saved = backup.topics
+    .filter(({ name }) => isTopicChosen(name, wishes.topics))
+    .map((topic) => (schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } }))
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
-  const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
-  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}`
+  const identity = JSON.stringify([until, schedules, saved.map(({ name }) => [name, nameOf(name)])])
+  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}${schedules ? '' : ' --no-schedules'}`
   const origin = `restore ${options} (${sha256Of(identity).slice(0, 8)})`
   const origins = new Map((await listTopics(job.cluster)).map(({ name, config }) => [name, config.origin]))
   const states = statesOf(

@@ -1,5 +1,6 @@
 // What belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
+import { shellWord } from '../../base/codec/shell-word.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { sideBySide } from '../process/side-by-side.ts'
@@ -114,7 +115,8 @@ async function restoreWebhooks(job: BackupJob, { name: topic, saved }: PlannedTo
       job.reporter.warn(
         [
           `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers === '' ? '' : ' and headers'}. Run:`,
-          `  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} URL${headers}`,
+          `  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${shellWord(body.url)}${headers}`,
+          `  synod webhook test ${topic} ${name}`,
           `  synod webhook resume ${topic} ${name}`,
         ].join('\n'),
       )

@@ -6,7 +6,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
 import { getTopic } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
-import { isProblemWith } from '../client/errors.ts'
+import { isProblemWith, withHint } from '../client/errors.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
 import type { Output } from '../process/output.ts'
@@ -47,7 +47,10 @@ export async function importTopic(
     throw new CommandError(EXIT.usage, `Invalid id '${options.id}'. Use 1 to 64 visible ASCII characters.`)
   const sizeBytes = file === undefined ? undefined : repeatableSize(file)
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
-  const { partitions, config } = await getTopic(cluster, name)
+  const { partitions, config } = await getTopic(cluster, name).catch((error: unknown) => {
+    const hint = `Create it with as many partitions as the exported topic had: synod topic create ${name} --partitions N`
+    throw withHint(error, { 'topic-not-found': hint })
+  })
   const placement = {
     partitionCount: partitions.length,
     config,

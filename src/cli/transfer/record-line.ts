@@ -113,7 +113,7 @@ function namedPartition(
   throw refused(
     lineNumber,
     `has partition ${JSON.stringify(partition)}, but the partition count is ${partitionCount}`,
-    'Create a topic with enough partitions, or use --repartition. If some records were already stored, start with an empty topic.',
+    'Create a topic with enough partitions (synod topic create NAME --partitions N), or use --repartition. If some records were already stored, start with an empty topic.',
   )
 }
 

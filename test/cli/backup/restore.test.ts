@@ -154,7 +154,10 @@ test('--until cuts the records, moves groups back, and uses the first backup aft
     3,
   )
   assert.match(await restore(`--topics deleted --until ${time}`), /1 record.*lacks the records in between/s)
-  assert.match(await restore('--topics jobs --until 2h --rename jobs=early'), /1 topic, 0 records/)
+  assert.match(
+    await restore('--topics jobs --until 2h --rename jobs=early'),
+    /1 topic, 0 records.*early is empty/s,
+  )
   await assert.rejects(restore('--until 2026-01-31T12:00'), /with its zone/)
 })
 

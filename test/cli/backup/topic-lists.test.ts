@@ -41,6 +41,8 @@ test('schedules return, and one that came due fires once, also if the restore is
   fresh.proxy.fault = () => {}
   assert.match(await restore(), /1 record, 22 schedules.*1 schedule of mails came due/s)
   assert.deepEqual(await listed(fresh), await listed(source))
+  await restore('--rename mails=copy --no-schedules')
+  assert.equal(await fresh.direct('schedule list copy'), 'Topic copy has no schedules.')
   await fresh.direct('topic set mails closed=false')
   await within(60_000, async () =>
     assert.equal(await fresh.direct('tail mails --no-follow'), '0@0 v0\n0@1 due'),

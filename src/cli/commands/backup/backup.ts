@@ -38,7 +38,7 @@ Examples:
     synod backup restore ./backups --backup yesterday --keys all
   One topic as it was two hours ago, next to the present one:
     synod backup restore ./backups --topics orders --until 2h \\
-      --rename orders=orders-before
+      --rename orders=orders-before --no-schedules
 
 A restore never overwrites a topic. If it is interrupted, run it again.`
 
@@ -101,6 +101,7 @@ export function addBackup(program: Command, output: Output): void {
         countUpTo(REPLICATION_FACTOR_MAX),
       )
       .addOption(retentionOption())
+      .option('--no-schedules', 'leave out the schedules, so that they append nothing')
       .option('--dry-run', 'show what would be restored, and change nothing'),
   )
     .addOption(retrySecondsOption())
@@ -139,8 +140,8 @@ async function list(
   }
   for (const id of catalog.damaged)
     run.warn(`The manifest of ${id} is damaged, so that backup cannot be restored.`)
-  const isEmpty = catalog.backups.length === 0
-  run.print(catalog, isEmpty ? noBackupError(run.store).message : backupsText(catalog.backups))
+  if (catalog.backups.length === 0) throw noBackupError(run.store)
+  run.print(catalog, backupsText(catalog.backups))
 }
 
 interface VerifyOptions extends RunOptions {

@@ -167,6 +167,9 @@ export function restoredText(
       ? `Would restore ${until === undefined ? '' : 'up to '}${contents}. Nothing was changed.`
       : `Restored ${contents} in ${elapsedText(elapsedMs)}.`,
     until !== undefined && `The records end before ${until}.`,
+    until !== undefined &&
+      isDryRun &&
+      'These counts include the later ones, since a dry run reads no records.',
     !isDryRun && keys.length + issuers.length === 0 && 'No key was restored.',
   ]
   return [
