@@ -9,6 +9,8 @@ const SECRET_PREFIX = 'whsec_'
 /** Common servers reject a head above 8 KiB, and a producer must not be able to cause that. */
 const RECORD_HEAD_BYTES_MAX = 4_096
 const FIELD_VALUE = /^[\t\u0020-\u007e\u0080-\u00ff]*$/
+/** Such a body has its own attributes, which the defaults would contradict. */
+const STRUCTURED_EVENT = /^application\/cloudevents/i
 
 /** A record, or the stand-in of a test. */
 export interface WebhookEvent {
@@ -32,14 +34,17 @@ export function signedRequest(webhook: Webhook, event: WebhookEvent, nowMs: numb
     const key = Buffer.from(secret.slice(SECRET_PREFIX.length), 'base64')
     return `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.`).update(body).digest('base64')}`
   })
-  // Node ignores the case of these names, and the last value wins.
-  const headers = {
-    'User-Agent': `synod/${VERSION}`,
-    'Content-Type': 'application/octet-stream',
+  const attributes = {
     'ce-specversion': '1.0',
     'ce-id': id,
     'ce-source': `/v1/topics/${webhook.topic}`,
     'ce-type': event.type,
+  }
+  // Node ignores the case of these names, and the last value wins.
+  const headers = {
+    'User-Agent': `synod/${VERSION}`,
+    'Content-Type': 'application/octet-stream',
+    ...(!STRUCTURED_EVENT.test(String(event.headers['Content-Type'])) && attributes),
     ...event.headers,
     ...webhook.headers,
     'Content-Length': body.length,

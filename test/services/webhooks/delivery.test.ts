@@ -107,6 +107,14 @@ test('what a receiver gets', async (t) => {
     assert.deepEqual([large!['record-omitted'], large!['traceparent']], ['key, headers', TRACE])
   })
 
+  await t.test('a CloudEvent in structured mode gets no second identity', async () => {
+    const { topic, receiver } = await hooked({})
+    const event = '{"specversion":"1.0","id":"8","source":"/shop","type":"order.paid"}'
+    await api.post(`${topic}/records`).type('application/cloudevents+json').send(event).expect(201)
+    const { headers } = await receiver.request(1)
+    assert.deepEqual([headers['content-type'], headers['ce-id']], ['application/cloudevents+json', undefined])
+  })
+
   await t.test('only the records of its selection', async () => {
     const { produce, receiver, shows } = await hooked({ selection: { filter: 'total>100' } })
     await produce({ value: { total: 5 } }, { value: { total: 500 } })

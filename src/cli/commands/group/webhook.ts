@@ -141,7 +141,10 @@ async function show(run: GroupRun): Promise<void> {
     config !== undefined && settingsText(config),
     `\n${verdictText(webhook.verdict)}`,
     failure !== undefined && `Why requests have failed: ${reasonText(failure)}`,
+    webhook.paused === true &&
+      `To check its secret, which a restore replaces: synod webhook test ${topic} ${name}`,
     webhook.paused === true && `To continue: synod webhook resume ${topic} ${name}`,
+    parked > 0 && `To see the parked records: synod group records ${topic} ${webhook.group} --state parked`,
     (parked > 0 || failure !== undefined) && `Once the receiver works: synod webhook replay ${topic} ${name}`,
   ]
   print(run, webhook, lines.filter((line) => line !== false).join('\n'))
