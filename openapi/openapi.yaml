@@ -3186,9 +3186,13 @@ components:
         splitLines:
           type: integer
           description: The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
+        duplicate:
+          type: boolean
+          description: An earlier attempt had stored all these records.
       required:
         - stored
         - splitLines
+        - duplicate
     Transaction:
       type: object
       properties:
@@ -3456,6 +3460,19 @@ components:
         - name
         - at
       description: Only a caller that may read the topic gets the fields of the record.
+    ScheduleMove:
+      type: object
+      properties:
+        delay:
+          type: string
+          pattern: ^(?:\d{1,12}(?:ms|s|m|h|d)){1,5}$
+          description: Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+        at:
+          type: string
+          format: date-time
+          description: Append the record at this time, within 10 years. A time in the past means now.
+      additionalProperties: false
+      description: One of `delay` and `at`.
     ScheduleCancellation:
       type: object
       properties:
@@ -7454,6 +7471,16 @@ components:
       description: Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`.
       name: filter
       in: query
+    schedule-path:
+      schema:
+        type: string
+        pattern: ^\w[\w.:@-]{0,199}$
+        description: The name of a schedule.
+        example: weekly
+      required: true
+      description: The name of a schedule.
+      name: schedule
+      in: path
     ticket-query:
       schema:
         type: string
@@ -7480,16 +7507,6 @@ components:
       description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
       name: producer-gaps
       in: header
-    schedule-path:
-      schema:
-        type: string
-        pattern: ^\w[\w.:@-]{0,199}$
-        description: The name of a schedule.
-        example: weekly
-      required: true
-      description: The name of a schedule.
-      name: schedule
-      in: path
     prefix-query:
       schema:
         type: string
@@ -8690,6 +8707,49 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Schedule"
+        default:
+          $ref: "#/components/responses/Problem"
+    patch:
+      operationId: moveSchedule
+      tags:
+        - records
+      summary: Change when a schedule is due
+      description: It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - outcome-unknown
+        - not-enough-in-sync
+        - disk-full
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - schedule-not-found
+        - clocks-disagree
+      parameters:
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/schedule-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              delay: 2h
+            schema:
+              $ref: "#/components/schemas/ScheduleMove"
+      responses:
+        "200":
+          description: It is due at the new time.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ScheduleReceipt"
         default:
           $ref: "#/components/responses/Problem"
     delete:

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Schedules three mails, cancels one, and prints the others when they are due.
 set -eu
-topic=http://localhost:8080/v1/topics/reminders
+topic=http://localhost:8080/v1/topics/greetings
 send() { curl -sS --fail-with-body --retry 9 "$@" && echo; }
 send -o /dev/null -X PUT -d '{"partitions":1}' "$topic"
 

@@ -3524,6 +3524,9 @@ type LimitsChange struct {
 
 // LinesReceipt defines model for LinesReceipt.
 type LinesReceipt struct {
+	// Duplicate An earlier attempt had stored all these records.
+	Duplicate bool `json:"duplicate"`
+
 	// SplitLines The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.
 	SplitLines int `json:"splitLines"`
 
@@ -4218,6 +4221,15 @@ type ScheduleList struct {
 
 	// Total The number of schedules that the topic has.
 	Total int64 `json:"total"`
+}
+
+// ScheduleMove One of `delay` and `at`.
+type ScheduleMove struct {
+	// At Append the record at this time, within 10 years. A time in the past means now.
+	At *time.Time `json:"at,omitempty"`
+
+	// Delay Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`.
+	Delay *string `json:"delay,omitempty"`
 }
 
 // ScheduleReceipt defines model for ScheduleReceipt.
@@ -6128,6 +6140,9 @@ type MoveReplicasJSONRequestBody = Replicas
 // TrimPartitionJSONRequestBody defines body for TrimPartition for application/json ContentType.
 type TrimPartitionJSONRequestBody = Trim
 
+// MoveScheduleJSONRequestBody defines body for MoveSchedule for application/json ContentType.
+type MoveScheduleJSONRequestBody = ScheduleMove
+
 // PutScheduleJSONRequestBody defines body for PutSchedule for application/json ContentType.
 type PutScheduleJSONRequestBody = ScheduleInput
 
@@ -7301,6 +7316,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
 	GetSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveScheduleWithBody Change when a schedule is due
+	//
+	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+	MoveScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveSchedule Change when a schedule is due
+	//
+	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+	MoveSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PutScheduleWithBody Create or replace a named schedule
 	//
@@ -9413,6 +9446,44 @@ func (c *Client) CancelSchedule(ctx context.Context, topic TopicPath, schedule S
 // Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
 func (c *Client) GetSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetScheduleRequest(c.Server, topic, schedule)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveScheduleWithBody Change when a schedule is due
+//
+// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+func (c *Client) MoveScheduleWithBody(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveScheduleRequestWithBody(c.Server, topic, schedule, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveSchedule Change when a schedule is due
+//
+// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+func (c *Client) MoveSchedule(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveScheduleRequest(c.Server, topic, schedule, body)
 	if err != nil {
 		return nil, err
 	}
@@ -16001,6 +16072,60 @@ func NewGetScheduleRequest(server string, topic TopicPath, schedule SchedulePath
 	return req, nil
 }
 
+// NewMoveScheduleRequest calls the generic MoveSchedule builder with application/json body
+func NewMoveScheduleRequest(server string, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMoveScheduleRequestWithBody(server, topic, schedule, "application/json", bodyReader)
+}
+
+// NewMoveScheduleRequestWithBody constructs an http.Request for the MoveSchedule method, with any body, and a specified content type
+func NewMoveScheduleRequestWithBody(server string, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "schedule", schedule, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/schedules/%s", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewPutScheduleRequest calls the generic PutSchedule builder with application/json body
 func NewPutScheduleRequest(server string, topic TopicPath, schedule SchedulePath, params *PutScheduleParams, body PutScheduleJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -17804,6 +17929,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/schedules/{schedule} (the `GetSchedule` operationId).
 	GetScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, reqEditors ...RequestEditorFn) (*GetScheduleResponse, error)
+
+	// MoveScheduleWithBodyWithResponse Change when a schedule is due
+	//
+	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+	MoveScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error)
+
+	// MoveScheduleWithResponse Change when a schedule is due
+	//
+	// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+	MoveScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error)
 
 	// PutScheduleWithBodyWithResponse Create or replace a named schedule
 	//
@@ -22647,6 +22790,54 @@ func (r GetScheduleResponse) ContentType() string {
 	return ""
 }
 
+type MoveScheduleResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ScheduleReceipt
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MoveScheduleResponse) GetJSON200() *ScheduleReceipt {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r MoveScheduleResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r MoveScheduleResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MoveScheduleResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MoveScheduleResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MoveScheduleResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // PutScheduleResponse200Headers the declared response headers of an HTTP 200 response for PutSchedule
 type PutScheduleResponse200Headers struct {
 	IdempotencyReplayed *string
@@ -24976,6 +25167,36 @@ func (c *ClientWithResponses) GetScheduleWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseGetScheduleResponse(rsp)
+}
+
+// MoveScheduleWithBodyWithResponse Change when a schedule is due
+//
+// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+func (c *ClientWithResponses) MoveScheduleWithBodyWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error) {
+	rsp, err := c.MoveScheduleWithBody(ctx, topic, schedule, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveScheduleResponse(rsp)
+}
+
+// MoveScheduleWithResponse Change when a schedule is due
+//
+// It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/topics/{topic}/schedules/{schedule} (the `MoveSchedule` operationId).
+func (c *ClientWithResponses) MoveScheduleWithResponse(ctx context.Context, topic TopicPath, schedule SchedulePath, body MoveScheduleJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveScheduleResponse, error) {
+	rsp, err := c.MoveSchedule(ctx, topic, schedule, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveScheduleResponse(rsp)
 }
 
 // PutScheduleWithBodyWithResponse Create or replace a named schedule
@@ -29235,6 +29456,39 @@ func ParseGetScheduleResponse(rsp *http.Response) (*GetScheduleResponse, error) 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Schedule
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMoveScheduleResponse parses an HTTP response from a MoveScheduleWithResponse call
+func ParseMoveScheduleResponse(rsp *http.Response) (*MoveScheduleResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MoveScheduleResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ScheduleReceipt
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

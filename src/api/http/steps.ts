@@ -10,7 +10,7 @@ import { namedContentType } from './records/record-draft.ts'
 import type { BodyKind, BodyReader } from './server/body-reader.ts'
 import { NO_BODY, type ApiRequest, type Exchange } from './server/context.ts'
 import { admitRequest } from './server/credentials.ts'
-import { gunzipBody } from './server/gzip-body.ts'
+import { gunzipBody, looksGzipped } from './server/gzip-body.ts'
 import { checkEncoding, isGzipped, parseQuery, type RequestHead } from './server/request.ts'
 
 const COPY_VALUES_MAX = 20_000
@@ -97,7 +97,7 @@ export class Steps {
     const recheck = (): void => exchange.authorize(need)
     const body = await this.#bodies.read(incoming, outgoing, { kind, meter, awaitsContinue, recheck })
     try {
-      const isPacked = kind === 'lines' && isGzipped(incoming)
+      const isPacked = kind === 'lines' && (isGzipped(incoming) || looksGzipped(body.bytes))
       this.#setBody(exchange, kind, isPacked ? await gunzipBody(exchange, body) : body.bytes)
       await next(exchange)
     } finally {

@@ -5,7 +5,14 @@ import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { checkedSegment } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
-import { distanceText, dueText, schedulePath, storeSchedule, wholeSeconds } from '../client/schedules.ts'
+import {
+  distanceText,
+  dueText,
+  schedulePath,
+  storeSchedule,
+  wholeSeconds,
+  type DueOptions,
+} from '../client/schedules.ts'
 import { parseWhole, retrySecondsOption } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import type { Output } from '../process/output.ts'
@@ -21,7 +28,7 @@ type Path = ReturnType<typeof schedulePath>
 export function addSchedule(program: Command, output: Output): void {
   const schedule = program
     .command('schedule')
-    .description('put, list, show, run and cancel records for later')
+    .description('put, list, show, move, run and cancel records for later')
   const named = <Options extends ClientOptions>(
     name: string,
     description: string,
@@ -54,6 +61,7 @@ export function addSchedule(program: Command, output: Output): void {
     .option('--limit <count>', 'show at most this many', parseWhole, 100)
     .action((topic: string, options: ClientOptions & { limit: number }) => list(topic, options, output))
   named('show', 'show a schedule with its record', show)
+  withDueOptions(named('move', 'change when a schedule is due, and keep its record', move))
   named('run', 'make a schedule due now', run)
   named('cancel', 'cancel a schedule; exits with 1 if that is too late', cancel)
 }
@@ -64,7 +72,12 @@ async function put(path: Path, options: ProduceOptions, output: Output, value?: 
       hint: "Add --delay 10m, --at 2030-01-31T09:00:00Z or --cron '0 9 * * MON'.",
     })
   if (value === undefined && process.stdin.isTTY) output.note('Type the value. Press Ctrl-D to finish.')
-  const record = inputRecordJson(value ?? (await readText(process.stdin)), 1, options)
+  const text = value ?? (await readText(process.stdin))
+  if (value === undefined && text === '')
+    throw new CommandError(EXIT.usage, 'The schedule has no value.', {
+      hint: `Add one. To change only the time: synod schedule move ${path.topic} ${path.schedule} --delay 2h`,
+    })
+  const record = inputRecordJson(text, 1, options)
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   const { receipt, line } = await storeSchedule(cluster, path, record, options)
   output.line(options.json === true ? JSON.stringify(receipt) : line)
@@ -128,6 +141,16 @@ async function show(path: Path, { cluster, json }: ClientOptions, output: Output
   output.line(`Schedule ${name} of ${path.topic} is due ${dueText(at)}.`)
   for (const [label, text] of Object.entries(rest))
     if (text !== undefined) output.line(`${label.padEnd(10)} ${printable(text)}`)
+}
+
+async function move(path: Path, { cluster, json, delay, at }: ClientOptions & DueOptions, output: Output) {
+  if ((delay ?? at) === undefined)
+    throw new CommandError(EXIT.usage, 'The new time is missing.', {
+      hint: 'Add --delay 2h or --at 2030-01-31T09:00:00Z.',
+    })
+  const receipt = await dataOf(cluster.api.PATCH(PATH, { params: { path }, body: given({ delay, at }) }))
+  const line = `Schedule ${path.schedule} of ${path.topic} is now due ${dueText(receipt.at)}.`
+  output.line(json === true ? JSON.stringify(receipt) : line)
 }
 
 async function run(path: Path, { cluster, json }: ClientOptions, output: Output): Promise<void> {

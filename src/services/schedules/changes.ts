@@ -175,11 +175,12 @@ export function cancelRule(target: ScheduleTarget): ChangeRule {
   }
 }
 
-export function runRule(target: ScheduleTarget, nowMs: number): ChangeRule {
+export function moveRule(target: ScheduleTarget, dueMs: number, nowMs: number): ChangeRule {
   return (before) => {
     const schedule = pendingOf(before, target)
-    if (schedule.dueMs <= nowMs) return { outcome: 'due', dueMs: schedule.dueMs }
-    return { outcome: 'due', dueMs: nowMs, write: { ...schedule, dueMs: nowMs } }
+    // A write would abort the firing that is probably under way.
+    if (Math.max(schedule.dueMs, dueMs) <= nowMs) return { outcome: 'moved', dueMs: schedule.dueMs }
+    return { outcome: 'moved', dueMs, write: { ...schedule, dueMs } }
   }
 }
 

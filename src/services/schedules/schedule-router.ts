@@ -34,8 +34,8 @@ export function scheduleRouter(
     },
     cancel: async (topic, target, holder) =>
       calls.cancel(await holding(topic, target.name), { ...target, topic: idOf(topic), holder }),
-    run: async (topic, target, holder) =>
-      calls.run(await holding(topic, target.name), { ...target, topic: idOf(topic), holder }),
+    move: async (topic, target, holder) =>
+      calls.move(await holding(topic, target.name), { ...target, topic: idOf(topic), holder }),
     get: async (topic, name, holder) =>
       calls.get(await holding(topic, name), { name, topic: idOf(topic), holder }),
     async list(topic, query, holder) {
@@ -85,7 +85,7 @@ function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader
       (leader) => leader.put.bind(leader),
     ),
     cancel: define('cancel', always('idempotent'), (leader) => leader.cancel.bind(leader)),
-    run: define('run', always('not-idempotent'), (leader) => leader.run.bind(leader)),
+    move: define('move', always('not-idempotent'), (leader) => leader.move.bind(leader)),
     get: define('get', always('read-only'), (leader) => leader.get.bind(leader)),
     list: define('list', always('read-only'), (leader) => leader.list.bind(leader)),
     erase: define('erase', always('idempotent'), (leader) => leader.erase.bind(leader)),

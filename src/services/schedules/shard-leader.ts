@@ -2,10 +2,11 @@ import { asBuffer } from '../../base/codec/bytes.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { keyHash, type KeyHash } from '../log/port/key-hash.ts'
-import { cancelRule, pendingOf, putRule, runRule, ScheduleChanges } from './changes.ts'
+import { cancelRule, moveRule, pendingOf, putRule, ScheduleChanges } from './changes.ts'
 import { agreedNowMs, firstDueMs } from './due-times.ts'
 import { dropSchedules } from './firing.ts'
 import type {
+  DueTime,
   PutSchedule,
   Schedule,
   ScheduleChange,
@@ -52,8 +53,9 @@ export class ShardLeader {
     return this.#changes.submit(request, cancelRule(request))
   }
 
-  run(request: Asked & ScheduleTarget): Promise<ScheduleChange> {
-    return this.#changes.submit(request, runRule(request, agreedNowMs(this.parts.node.time.agreed())))
+  move(request: Asked & ScheduleTarget & DueTime): Promise<ScheduleChange> {
+    const time = this.parts.node.time.agreed()
+    return this.#changes.submit(request, moveRule(request, firstDueMs(request, time), agreedNowMs(time)))
   }
 
   async get(request: Asked & ScheduleId): Promise<Schedule> {

@@ -10,7 +10,7 @@ import { startTopicBroker } from '../topic-scene.ts'
 test('synod schedule', async (t) => {
   const openTopic = await startTopicBroker(t)
 
-  await t.test('puts, lists, shows, runs and cancels', async (t) => {
+  await t.test('puts, lists, shows, moves, runs and cancels', async (t) => {
     const { name, direct, stored } = await openTopic(t)
     const schedule = (verb: string, rest = '') => direct(`schedule ${verb} ${name} ${rest}`.trim())
     assert.equal(await schedule('list'), `Topic ${name} has no schedules.`)
@@ -28,6 +28,7 @@ test('synod schedule', async (t) => {
     assert.match(second!, /^b .* @yearly \(Asia\/Tokyo\) +- +\\x1b\[2J$/)
     assert.match(await schedule('show', 'a'), /^Schedule a .*\nkey +k\nvalue +\{"id":12345678901234567890\}$/)
     assert.equal(await schedule('cancel', 'b'), `Cancelled schedule b of ${name}.`)
+    assert.match(await schedule('move', 'a --delay 5h'), /^Schedule a .* is now due .* \(in 5 h\)\.$/)
     await schedule('run', 'a')
     await eventually(async () => assert.deepEqual(await stored(), ['0@0 k {"id":12345678901234567890}']))
     await assert.rejects(schedule('cancel', 'a'), { exitCode: EXIT.refused, message: /too late/ })

@@ -140,7 +140,9 @@ export class SchedulesWorkload implements Workload {
     const target = { name, keys: undefined }
     if (change === 'run') {
       promised.notBeforeMs = Math.min(promised.notBeforeMs, this.#trueMs)
-      return void (await this.#change((schedules, topic) => schedules.run(topic, target, HOLDER)))
+      return void (await this.#change((schedules, topic) =>
+        schedules.move(topic, { ...target, delayMs: 0 }, HOLDER),
+      ))
     }
     const outcome =
       change === 'cancel'

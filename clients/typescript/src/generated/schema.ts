@@ -185,7 +185,11 @@ export interface paths {
         delete: operations["cancelSchedule"];
         options?: never;
         head?: never;
-        patch?: never;
+        /**
+         * Change when a schedule is due
+         * @description It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys.
+         */
+        patch: operations["moveSchedule"];
         trace?: never;
     };
     "/v1/topics/{topic}/schedules": {
@@ -3608,6 +3612,8 @@ export interface components {
             stored: number;
             /** @description The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`. */
             splitLines: number;
+            /** @description An earlier attempt had stored all these records. */
+            duplicate: boolean;
         };
         Transaction: {
             records?: components["schemas"]["TransactionRecord"][];
@@ -3803,6 +3809,16 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp?: string;
+        };
+        /** @description One of `delay` and `at`. */
+        ScheduleMove: {
+            /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
+            delay?: string;
+            /**
+             * Format: date-time
+             * @description Append the record at this time, within 10 years. A time in the past means now.
+             */
+            at?: string;
         };
         ScheduleCancellation: {
             /**
@@ -6205,14 +6221,14 @@ export interface components {
         "keyPrefix-query": string[];
         /** @description Only records that meet all terms of this filter, such as `delay>60 -origin:LAX`. */
         "filter-query": string;
+        /** @description The name of a schedule. */
+        "schedule-path": string;
         /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
         "ticket-query": string;
         /** @description The name of a webhook. */
         "webhook-path": string;
         /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
         "producer-gaps-header": boolean;
-        /** @description The name of a schedule. */
-        "schedule-path": string;
         /** @description List only names with this prefix. */
         "prefix-query": string;
         /** @description The maximum size of the records. The first record is returned even if it is larger. */
@@ -6967,6 +6983,41 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ScheduleCancellation"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    moveSchedule: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: components["parameters"]["topic-path"];
+                /** @description The name of a schedule. */
+                schedule: components["parameters"]["schedule-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "delay": "2h"
+                 *     }
+                 */
+                "application/json": components["schemas"]["ScheduleMove"];
+            };
+        };
+        responses: {
+            /** @description It is due at the new time. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScheduleReceipt"];
                 };
             };
             default: components["responses"]["Problem"];

@@ -4,8 +4,8 @@ import { SynodError } from '../../../base/errors.ts'
 import { SCHEDULE_NAME } from '../../../services/schedules/port/name.ts'
 import {
   SCHEDULE_YEARS_MAX,
+  type DueTime,
   type ScheduleChange,
-  type ScheduleTiming,
 } from '../../../services/schedules/port/schedules.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import type { ApiRequest } from '../server/context.ts'
@@ -60,7 +60,7 @@ export const SCHEDULING_CODES = [
 export function timingOf(
   { delay, at }: { readonly delay?: string | undefined; readonly at?: string | undefined },
   code: 'invalid-parameter' | 'invalid-field',
-): ScheduleTiming {
+): DueTime {
   if (delay === undefined) return { atMs: at === undefined ? undefined : dueMsOf(at) }
   if (at !== undefined)
     throw new SynodError(code, "The request has both 'delay' and 'at'.", { hint: 'Give one of the two.' })

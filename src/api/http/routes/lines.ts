@@ -22,6 +22,7 @@ const linesReceiptSchema = z
       .describe(
         'The lines that were too long for one record. Their pieces have the header `synod-piece`, such as `2/3`.',
       ),
+    duplicate: z.boolean().describe('An earlier attempt had stored all these records.'),
   })
   .openapi('LinesReceipt')
 
@@ -94,7 +95,13 @@ export const LINES_ENDPOINT: Endpoint = directEndpoint({
       pointer: query.key === undefined ? undefined : new KeyPointer(query.key),
       options: plainOptionsOf(exchange, headers, query.acks),
     })
-    const replayed = newCount === 0 && stored > 0 ? { 'Idempotency-Replayed': 'true' } : {}
-    sendJson(exchange.outgoing, newCount === 0 ? 200 : 201, JSON.stringify({ stored, splitLines }), replayed)
+    const duplicate = newCount === 0 && stored > 0
+    const receipt = JSON.stringify({ stored, splitLines, duplicate })
+    sendJson(
+      exchange.outgoing,
+      newCount === 0 ? 200 : 201,
+      receipt,
+      duplicate ? { 'Idempotency-Replayed': 'true' } : {},
+    )
   },
 })

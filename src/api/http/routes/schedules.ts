@@ -71,6 +71,10 @@ const scheduleInputSchema = z.strictObject({ ...ownFields.shape, ...recordShape 
     'A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn.',
 })
 
+const moveSchema = z
+  .strictObject(dueShape)
+  .openapi('ScheduleMove', { description: 'One of `delay` and `at`.' })
+
 const scheduleSchema = z
   .object({
     name: scheduleNameSchema,
@@ -227,6 +231,36 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
   }),
   endpoint({
     route: {
+      method: 'patch',
+      path: '/v1/topics/{topic}/schedules/{schedule}',
+      operationId: 'moveSchedule',
+      tags: ['records'],
+      access: 'produce-keys',
+      summary: 'Change when a schedule is due',
+      description:
+        'It keeps its record. A recurring schedule has its next turn at that time, and then follows `cron` again.',
+      request: {
+        params: scheduleParams,
+        body: { content: json(moveSchema, { delay: '2h' }), required: true },
+      },
+      responses: { 200: jsonResponse('It is due at the new time.', scheduleReceiptSchema) },
+      problems: [...CHANGE_PROBLEMS, ...INVALID_BODY, 'schedule-not-found', 'clocks-disagree'],
+    },
+    handle: async (c) => {
+      const [{ topic, schedule }, due] = [c.req.valid('param'), c.req.valid('json')]
+      if ((due.delay ?? due.at) === undefined)
+        throw fieldError(
+          'invalid-field',
+          '',
+          "The request has neither 'delay' nor 'at'.",
+          'Send {"delay":"2h"}.',
+        )
+      const { dueMs } = await changeSchedule(c.env, timingOf(due, 'invalid-field'), topic, schedule)
+      return c.json({ topic, schedule, at: timeText(dueMs), duplicate: false }, 200)
+    },
+  }),
+  endpoint({
+    route: {
       method: 'post',
       path: '/v1/topics/{topic}/schedules/{schedule}/run',
       operationId: 'runSchedule',
@@ -240,7 +274,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic, schedule } = c.req.valid('param')
-      const { dueMs } = await changeSchedule(c.env, 'run', topic, schedule)
+      const { dueMs } = await changeSchedule(c.env, { delayMs: 0 }, topic, schedule)
       return c.json({ topic, schedule, at: timeText(dueMs), duplicate: false }, 202)
     },
   }),
@@ -291,6 +325,14 @@ function parseSchedule({ body, incoming }: ApiRequest) {
       '/encoded',
       "The schedule has both 'encoded' and fields of a record.",
       'Give one of the two.',
+    )
+  // Someone who only wants to change the time would otherwise lose the record.
+  if (encoded === undefined && !hasRecord)
+    throw fieldError(
+      'invalid-field',
+      '',
+      'The schedule has no record.',
+      'Add "value" or "text". To change only the time of a schedule, send this body with PATCH.',
     )
   const recurrence = cron === undefined ? undefined : { cron: cron.trim(), timeZone: timeZone ?? 'UTC' }
   const timing: ScheduleTiming = { ...timingOf(due, 'invalid-field'), recurrence }

@@ -9,6 +9,11 @@ import type { Exchange } from './context.ts'
 /** Each chunk of output takes an iteration of the event loop, while other bodies wait. So chunks grow with the input. */
 const CHUNK = { perInputByte: 128, bytesMin: 16 * 1024, bytesMax: 2 * 1024 * 1024 }
 
+/** People post a .gz file without its Content-Encoding. No text begins with these bytes (RFC 1952, section 2.3.1). */
+export function looksGzipped(bytes: Buffer): boolean {
+  return bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8
+}
+
 /**
  * Decompresses a body, and raises its claim. It runs outside the event loop, and one at a time, because the disk needs the same
  * threads. The caller pays for what the body grows by, and for the most that it could have grown if it is invalid.

@@ -7,6 +7,7 @@ import { requireWritableTopic } from '../../../services/log/port/log.ts'
 import { GENERATED_NAME_PREFIX } from '../../../services/schedules/port/name.ts'
 import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
 import type {
+  DueTime,
   Schedule,
   ScheduleChange,
   SchedulePage,
@@ -67,10 +68,13 @@ export async function scheduleRecord(
   return { ...(await caller.ports.schedules.put(topic, request, caller.meter.holder)), name }
 }
 
-/** A grant for keys reaches only the schedules of its keys. Errors: those of `Caller.authorize`, `findTopic` and `Schedules`. */
+/**
+ * Cancels or moves a schedule. A grant for keys reaches only the schedules of its keys. Errors: those of `Caller.authorize`,
+ * `findTopic` and `Schedules`.
+ */
 export async function changeSchedule(
   caller: Caller,
-  change: 'cancel' | 'run',
+  change: 'cancel' | DueTime,
   topicName: string,
   name: string,
 ): Promise<ScheduleChange> {
@@ -79,7 +83,10 @@ export async function changeSchedule(
   const keys = isKeyProducer(caller, topic)
     ? grantedKeys(caller.principal.grants, 'produce', topicName)
     : undefined
-  return caller.ports.schedules[change](topic, { name, keys }, caller.meter.holder)
+  const [{ schedules }, { holder }] = [caller.ports, caller.meter]
+  return change === 'cancel'
+    ? schedules.cancel(topic, { name, keys }, holder)
+    : schedules.move(topic, { name, keys, ...change }, holder)
 }
 
 /** A schedule as one caller may see it. */

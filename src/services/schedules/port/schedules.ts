@@ -29,8 +29,11 @@ export interface Schedules {
   put(topic: Topic, request: PutSchedule, holder: Holder): Promise<ScheduleChange>
   /** Errors: 'schedule-not-found'. */
   cancel(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
-  /** Makes a schedule due now. A recurring one then continues with its next turn. Errors: 'schedule-not-found', 'clocks-disagree'. */
-  run(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
+  /**
+   * Changes only when a schedule is due next. A recurring one then continues with its turns. Errors: 'schedule-not-found',
+   * 'clocks-disagree', and 'invalid-field' for a time that is out of reach.
+   */
+  move(topic: Topic, request: ScheduleTarget & DueTime, holder: Holder): Promise<ScheduleChange>
   /** Errors: 'schedule-not-found'. */
   get(topic: Topic, name: string, holder: Holder): Promise<Schedule>
   /** By due time, and then in the order of their last changes. */
@@ -48,11 +51,14 @@ export interface Recurrence {
   readonly timeZone: string
 }
 
-/** It has `atMs` or `delayMs`, a `recurrence`, or both. The time then is that of the first turn. */
-export interface ScheduleTiming {
+export interface DueTime {
   /** In epoch milliseconds. */
   readonly atMs?: number | undefined
   readonly delayMs?: number | undefined
+}
+
+/** It has `atMs` or `delayMs`, a `recurrence`, or both. The time then is that of the first turn. */
+export interface ScheduleTiming extends DueTime {
   readonly recurrence?: Recurrence | undefined
 }
 
@@ -73,7 +79,7 @@ export interface ScheduleTarget {
 }
 
 export interface ScheduleChange {
-  readonly outcome: 'created' | 'replaced' | 'duplicate' | 'due' | 'cancelled' | 'too-late'
+  readonly outcome: 'created' | 'replaced' | 'duplicate' | 'moved' | 'cancelled' | 'too-late'
   /** In epoch milliseconds. */
   readonly dueMs: number
 }

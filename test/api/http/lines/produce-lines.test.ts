@@ -43,7 +43,7 @@ test('the content type decides which lines are JSON, and no line is rejected', a
   const body = Buffer.concat([Buffer.from('{"a":1}\n12\n{"a":\n'), Buffer.of(0xff)])
   for (const request of [typed('application/x-ndjson', body), sent(body), typed('text/plain', body)]) {
     const answer = await opened.call('POST', LINES, request)
-    assert.deepEqual([answer.status, answer.json()], [201, { stored: 4, splitLines: 0 }])
+    assert.deepEqual([answer.status, answer.json()], [201, { stored: 4, splitLines: 0, duplicate: false }])
   }
   assert.deepEqual((await recordsOf(opened)).map(contentOf), [
     ...[{ value: { a: 1 } }, { value: 12 }, '{"a":', '/w=='],
@@ -89,6 +89,7 @@ test('a line that is too long is stored in pieces, which join to the line', asyn
   assert.deepEqual((await opened.call('POST', `${LINES}?key=/host`, request)).json(), {
     stored: 1_003,
     splitLines: 1,
+    duplicate: false,
   })
   const pieces = (await recordsOf(opened)).slice(999, -1)
   assert.deepEqual(
@@ -128,6 +129,7 @@ test('a retry with the Idempotency-Key stores only what is missing, whatever its
   )
   const replay = await call('POST', path, sent(body, key))
   assert.deepEqual([replay.status, replay.headers.get('idempotency-replayed')], [200, 'true'])
+  assert.match((await call('POST', path, sent(gzipSync(body), key))).text, /"duplicate":true/)
   await refused('idempotency-key-reused', 'POST', path, sent(`${body}!`, key))
   const stored = await Promise.all([0, 1, 2].map((partition) => recordsOf(opened, partition)))
   assert.equal(stored.flat().length, 2_501)
@@ -178,7 +180,7 @@ test('a request that is rejected for its own fault stores nothing', async (t) =>
   assert.equal((await toTable('key-required', 'plain'))['line'], 1_501)
   assert.equal((await toTable('record-too-large', `{"host":"a","b":"${'x'.repeat(1_000)}"}`))['line'], 1_501)
   const empty = await call('POST', LINES, sent('\n'))
-  assert.deepEqual([empty.status, empty.json()], [200, { stored: 0, splitLines: 0 }])
+  assert.deepEqual([empty.status, empty.json()], [200, { stored: 0, splitLines: 0, duplicate: false }])
   assert.equal(ports.log.appends.length, 0)
 })
 

@@ -135,6 +135,21 @@ test('schedules', async (suite) => {
     }
   })
 
+  await suite.test('a move keeps the record, and a put without one is refused', async (t) => {
+    const { api, topic, put, appended } = await scene(t, ports)
+    const move = (body: object) => api.patch(`${topic}/schedules/mail`).send(body)
+    const at = new Date(Date.now() + 86_400_000).toISOString()
+    await put('mail', { delay: '1h', text: 'hello' }).expect(201)
+    await put('mail', { delay: '2h' }).expect(problem('invalid-field', { hint: /PATCH/ }))
+    await move({ at }).expect(200).expect(fields({ at }))
+    await api.get(`${topic}/schedules/mail`).expect(fields({ at, text: 'hello' }))
+    for (const body of [{}, { delay: '9999d' }, { delay: '1s', at }])
+      await move(body).expect(problem('invalid-field'))
+    await move({ at: PAST }).expect(200)
+    assert.deepEqual(await appended(), ['hello'])
+    await move({ delay: '1h' }).expect(problem('schedule-not-found', { detail: /already been appended/ }))
+  })
+
   await suite.test('the list is paged by due time, and copies records byte for byte', async (t) => {
     const [from, to] = [await scene(t, ports, {}, 2), await scene(t, ports, { origin: 'a copy' }, 2)]
     for (const hours of [3, 1, 2]) await from.put(`in${hours}`, { delay: `${hours}h`, text: 'x' }).expect(201)
@@ -188,10 +203,10 @@ test('schedules', async (suite) => {
       partition: undefined,
     }
     for (const [body, detail] of [
-      [{ cron: '0 0 30 2 *' }, /matches no day/],
-      [{ cron: '* * * * * *' }, /five fields/],
-      [{ cron: '61 * * * *' }, /is not valid/],
-      [{ cron: '@daily', timeZone: 'Mars' }, /no time zone 'Mars'/],
+      [{ cron: '0 0 30 2 *', text: 'x' }, /matches no day/],
+      [{ cron: '* * * * * *', text: 'x' }, /five fields/],
+      [{ cron: '61 * * * *', text: 'x' }, /is not valid/],
+      [{ cron: '@daily', timeZone: 'Mars', text: 'x' }, /no time zone 'Mars'/],
       [{ delay: '1s', timeZone: 'UTC' }, /Only 'cron'/],
       [{ text: 'when?' }, /none of/],
       [{ delay: '1s', encoded: 'AAAA' }, /not a record/],
@@ -243,14 +258,14 @@ test('schedules', async (suite) => {
     const { perTopic } = SCHEDULE_LIMITS
     t.after(() => Object.assign(SCHEDULE_LIMITS, { perTopic }))
     SCHEDULE_LIMITS.perTopic = 3
-    const answers = await Promise.all(upTo(5).map((at) => put(`s${at}`, { delay: '1h' })))
+    const answers = await Promise.all(upTo(5).map((at) => put(`s${at}`, { delay: '1h', text: 'x' })))
     assert.deepEqual(
       pluck(answers, 'status').toSorted((a, b) => a - b),
       [201, 201, 201, 429, 429],
     )
     const { schedule } = answers.find(({ status }) => status === 201)!.body
-    await put(schedule, { delay: '2h' }).expect(200)
+    await put(schedule, { delay: '2h', text: 'x' }).expect(200)
     await api.delete(`${topic}/schedules/${schedule}`).expect(200)
-    await put('next', { delay: '1h' }).expect(201)
+    await put('next', { delay: '1h', text: 'x' }).expect(201)
   })
 })

@@ -23,6 +23,7 @@ export async function testScheduling(t: TestContext, shop: Shop): Promise<void> 
         assert.equal(await status(ada, request), 403)
       for (const request of ['DELETE …/schedules/bob', 'POST …/schedules/bob/run'])
         assert.equal(await status(ada, request), 404)
+      assert.equal(await status(ada, 'PATCH …/schedules/bob', { delay: '9d' }), 404)
       const { body } = await within(20_000, async () => {
         const answer = await ask(ada, 'POST …/records?delay=1h&key=ada', {})
         assert.equal(answer.status, 202)
