@@ -2,7 +2,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { ReadResult, StartPosition } from '../../../services/log/port/log.ts'
+import { readableEnd, type ReadResult, type StartPosition } from '../../../services/log/port/log.ts'
 import type { CommittedBatch, StoredRecord } from '../../../services/log/port/record.ts'
 import { matcherOf } from '../../../services/log/port/selection.ts'
 import { ClientGone, type Caller, type Need } from '../caller.ts'
@@ -18,6 +18,7 @@ import type { FreshnessOf, ReadTarget } from './start.ts'
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
 export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
 export const WAIT_MS_MAX = 60_000
+const TRANSACTION_WAIT_MS = 2_000
 
 /** Partitions that are read at the same time for one page. */
 export const CONCURRENT_READS_MAX = 8
@@ -114,6 +115,14 @@ export async function readRecord(
   // This replica may lack a record that exists. Only the leader can say that it does not.
   if (result.nextOffset <= offset && freshness?.consistency !== 'linearizable')
     result = await caller.log.read({ ...request, freshness: { consistency: 'linearizable' } })
+  const isHeldBack = () => result.nextOffset <= offset && offset < readableEnd(result, true)
+  // Its producer may have the receipt already, and most transactions end within milliseconds.
+  if (isHeldBack())
+    result = await caller.log.read({
+      ...request,
+      waitMs: TRANSACTION_WAIT_MS,
+      freshness: { consistency: 'leader' },
+    })
   caller.authorizeAgain(need)
   const [batch] = result.batches
   const record = batch?.records[batch.indexAt(offset)]
@@ -130,10 +139,15 @@ export async function readRecord(
         hint: `Read the records after it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}`,
       },
     )
-  throw new SynodError('offset-out-of-range', `Partition ${partition} ends at ${result.highWatermark}.`, {
-    hint: `Wait for it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}&wait=20s`,
-    facts: { highWatermark: result.highWatermark },
-  })
+  const reason = isHeldBack() ? ', where an open transaction holds readers back' : ''
+  throw new SynodError(
+    'offset-out-of-range',
+    `Partition ${partition} ends at ${result.highWatermark}${reason}.`,
+    {
+      hint: `Wait for it: GET /v1/topics/${topic.name}/partitions/${partition}/records?from=${offset}&wait=20s`,
+      facts: { highWatermark: result.highWatermark },
+    },
+  )
 }
 
 /**

@@ -140,8 +140,12 @@ test('POST /v1/transactions', async (suite) => {
     )
     await log.put(shared.topics.known(a)!, 0, [{ value: 'plain' }])
     assert.deepEqual(await read(a), [])
+    const { waitingCount } = log
+    const one = api.get(`/v1/topics/${a}/partitions/0/records/1`).then(({ status }) => status)
+    await eventually(() => assert.ok(log.waitingCount > waitingCount))
     release()
 
+    assert.equal(await one, 200)
     problem('no-quorum', { retryable: true, sideEffects: 'none' })(await aborted)
     assert.deepEqual(await Promise.all(firsts), ['1 plain', '1 plain', '1 plain', '1 plain'])
     assert.deepEqual([await read(a), await lag()], [['1 plain'], 2])
