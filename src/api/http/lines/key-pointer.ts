@@ -17,10 +17,19 @@ import { KEY_BYTES_MAX, LONE_SURROGATE } from '../../service/produce/record-limi
 /** A JSON pointer (RFC 6901) to something inside a value. */
 export const KEY_POINTER = /^(?:\/(?:[^/~]|~[01])*)+$/
 const INDEX = /^(?:0|[1-9]\d*)$/
+const LETTER_U = 0x75
+/** Any other letter after a backslash stands for itself. */
+const SHORT_ESCAPES: Readonly<Record<number, number>> = { 0x62: 8, 0x74: 9, 0x6e: 10, 0x66: 12, 0x72: 13 }
+
+/** JSON spells it either in UTF-8, or with an escape for each unit of UTF-16. */
+interface Character {
+  readonly bytes: readonly number[]
+  readonly units: readonly number[]
+}
 
 /** Finds the key of each line in one pass, without building the line's value. */
 export class KeyPointer {
-  readonly #steps: readonly { readonly name: string; readonly bytes: Buffer; readonly index: number }[]
+  readonly #steps: readonly { readonly name: readonly Character[]; readonly index: number }[]
 
   /** `text` matches `KEY_POINTER`. */
   constructor(text: string) {
@@ -28,7 +37,7 @@ export class KeyPointer {
       .split('/')
       .slice(1)
       .map((escaped) => escaped.replaceAll('~1', '/').replaceAll('~0', '~'))
-      .map((name) => ({ name, bytes: Buffer.from(name), index: INDEX.test(name) ? Number(name) : -1 }))
+      .map((name) => ({ name: Array.from(name, characterOf), index: INDEX.test(name) ? Number(name) : -1 }))
   }
 
   /**
@@ -38,8 +47,8 @@ export class KeyPointer {
   keyOf(line: Buffer): string | undefined {
     try {
       let at: number | undefined = skipBlank(line, 0)
-      for (const { name, bytes, index } of this.#steps) {
-        if (line[at] === OPEN_BRACE) at = memberAt(line, at, name, bytes)
+      for (const { name, index } of this.#steps) {
+        if (line[at] === OPEN_BRACE) at = memberAt(line, at, name)
         else at = line[at] === OPEN_BRACKET && index >= 0 ? elementAt(line, at, index) : undefined
         if (at === undefined) return undefined
       }
@@ -53,13 +62,13 @@ export class KeyPointer {
 }
 
 /** The position of the member's value. */
-function memberAt(line: Buffer, open: number, name: string, bytes: Buffer): number | undefined {
+function memberAt(line: Buffer, open: number, name: readonly Character[]): number | undefined {
   for (let at: number | undefined = skipBlank(line, open + 1); at !== undefined && line[at] === QUOTE;) {
     const end = endOfValue(line, at, 0)
     const colon = skipBlank(line, end)
     if (line[colon] !== COLON) return undefined
     const value = skipBlank(line, colon + 1)
-    if (spells(line, at, end, name, bytes)) return value
+    if (spells(line, at, end, name)) return value
     at = nextItem(line, value)
   }
   return undefined
@@ -76,15 +85,30 @@ function nextItem(line: Buffer, value: number): number | undefined {
   return line[after] === COMMA ? skipBlank(line, after + 1) : undefined
 }
 
-/** Whether the string from `start` to `end`, with its quotes, is the name. Escapes can only make it longer. */
-function spells(line: Buffer, start: number, end: number, name: string, bytes: Buffer): boolean {
-  if (end - start - 2 < bytes.length) return false
-  let isEqual = end - start - 2 === bytes.length
-  for (let at = start + 1; at < end - 1; at++) {
-    if (line[at] === BACKSLASH) return JSON.parse(line.toString('utf8', start, end)) === name
-    isEqual &&= line[at] === bytes[at - start - 1]
-  }
-  return isEqual
+function characterOf(text: string): Character {
+  return { bytes: [...Buffer.from(text)], units: text.split('').map((unit) => unit.charCodeAt(0)) }
+}
+
+/** Whether the valid string from `start` to `end`, with its quotes, is the name. To decode each string would take seven times as long. */
+function spells(line: Buffer, start: number, end: number, name: readonly Character[]): boolean {
+  let at = start + 1
+  for (const { bytes, units } of name)
+    if (line[at] === BACKSLASH)
+      for (const unit of units) {
+        if (line[at] !== BACKSLASH || escapedUnit(line, at) !== unit) return false
+        at += line[at + 1] === LETTER_U ? 6 : 2
+      }
+    else for (const byte of bytes) if (line[at++] !== byte) return false
+  return at === end - 1
+}
+
+function escapedUnit(line: Buffer, backslash: number): number {
+  const letter = line[backslash + 1]!
+  if (letter !== LETTER_U) return SHORT_ESCAPES[letter] ?? letter
+  let unit = 0
+  for (let at = backslash + 2; at < backslash + 6; at++)
+    unit = 16 * unit + (line[at]! & 15) + (line[at]! > 0x39 ? 9 : 0)
+  return unit
 }
 
 function keyOfScalar(source: Buffer): string | undefined {

@@ -1,5 +1,5 @@
 import { promisify } from 'node:util'
-import { gunzip } from 'node:zlib'
+import { gunzip, type Gunzip, type ZlibOptions } from 'node:zlib'
 
 import { SynodError } from '../../../base/errors.ts'
 import { ClientGone } from '../../service/caller.ts'
@@ -8,6 +8,12 @@ import type { Exchange } from './context.ts'
 
 /** Each chunk of output takes an iteration of the event loop, while other bodies wait. So chunks grow with the input. */
 const CHUNK = { perInputByte: 128, bytesMin: 16 * 1024, bytesMax: 2 * 1024 * 1024 }
+
+/** Node's types do not know that `info` changes the result. */
+const gunzipWithEngine = promisify(gunzip) as unknown as (
+  bytes: Buffer,
+  options: ZlibOptions & { info: true },
+) => Promise<{ buffer: Buffer; engine: Gunzip }>
 
 /** People post a .gz file without its Content-Encoding. No text begins with these bytes (RFC 1952, section 2.3.1). */
 export function looksGzipped(bytes: Buffer): boolean {
@@ -32,14 +38,18 @@ export function gunzipBody(
     // All waiting bodies were admitted before any of them had been paid for.
     meter.check('produceBytesPerSecond')
     const chunkSize = Math.min(CHUNK.bytesMin + CHUNK.perInputByte * bytes.length, CHUNK.bytesMax)
-    const result = await promisify(gunzip)(bytes, {
+    const { buffer: result, engine } = await gunzipWithEngine(bytes, {
       maxOutputLength: bytesMax,
       chunkSize,
+      info: true,
     }).catch((error: NodeJS.ErrnoException) => {
       meter.pay('produceBytesPerSecond', bytesMax - bytes.length)
       throw error.code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge(bytesMax) : undecodable(error)
     })
     meter.pay('produceBytesPerSecond', Math.max(0, result.length - bytes.length))
+    // Node stops at a zero byte between two members, and would drop the lines behind it.
+    const rest = bytes.subarray(engine.bytesWritten)
+    if (!rest.equals(Buffer.alloc(rest.length))) throw undecodable(new Error('other data follows its end'))
     checkClient()
     // A short result is a view of a whole chunk.
     const plain = result.length < result.buffer.byteLength / 2 ? Buffer.from(result) : result

@@ -167,6 +167,12 @@ test('a request that is rejected for its own fault stores nothing', async (t) =>
   await refused('batch-too-large', 'POST', LINES, sent('a\n'.repeat(3_000), { 'ce-id': 'x'.repeat(8_000) }))
   await refused('batch-too-large', 'POST', LINES, sent(Buffer.alloc(10 * 1024 * 1024 + 1)))
   await refused('batch-too-large', 'POST', LINES, sent(gzipSync(Buffer.alloc(11 * 1024 * 1024)), GZIP))
+  await refused(
+    'malformed-request',
+    'POST',
+    LINES,
+    sent(Buffer.concat([gzipSync('a'), Buffer.of(0), gzipSync('b')])),
+  )
   await refused('malformed-request', 'POST', LINES, sent(gzipSync(numbered(2_000)).subarray(0, -9), GZIP))
   await refused('unsupported-media-type', 'POST', LINES, sent('a', { 'Content-Encoding': 'zstd' }))
   await refused('unsupported-media-type', 'POST', LINES, typed('application/x-protobuf', 'a'))

@@ -69,6 +69,23 @@ test('a pointer finds strings, numbers and booleans', () => {
   assert.equal(keyOf('/a', '{"a":"before the fault","b":'), 'before the fault')
 })
 
+test('a name matches in each of its spellings, and no other name does', () => {
+  const name = fc.string({
+    unit: fc.constantFrom('a', 'n', 'u', 'é', '😀', '"', '\\', '\n', '\b'),
+    maxLength: 3,
+  })
+  const escaped = (text: string) =>
+    text.replaceAll(/[^a]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`)
+  fc.assert(
+    fc.property(name, name, (wanted, other) => {
+      for (const given of [wanted, other])
+        for (const source of [JSON.stringify(given), `"${escaped(given)}"`])
+          assert.equal(keyOf(`/${wanted}`, `{${source}:1}`), given === wanted ? '1' : undefined)
+    }),
+    { numRuns: 1_000 },
+  )
+})
+
 test('anything else is no key', () => {
   for (const value of ['null', '{}', '[]', '"\\ud800"', `"${'x'.repeat(4_097)}"`, 'oops', '"open'])
     assert.equal(keyOf('/a', `{"a":${value}}`), undefined, value)
