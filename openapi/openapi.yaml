@@ -3319,7 +3319,7 @@ components:
           description: "Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`."
         timeZone:
           type: string
-          pattern: ^[\w/+-]{1,64}$
+          pattern: ^[A-Za-z][\w/+-]{0,63}$
           description: The IANA time zone of `cron`. The default is UTC.
         encoded:
           type: string
@@ -3409,7 +3409,7 @@ components:
           description: "Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`."
         timeZone:
           type: string
-          pattern: ^[\w/+-]{1,64}$
+          pattern: ^[A-Za-z][\w/+-]{0,63}$
           description: The IANA time zone of `cron`. The default is UTC.
         encoded:
           type: string
@@ -8638,6 +8638,7 @@ paths:
         - clocks-disagree
         - transactions-disabled
         - too-many-partitions
+        - idempotency-key-reused
         - key-required
         - key-misplaced
         - record-too-large

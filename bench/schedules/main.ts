@@ -104,6 +104,7 @@ function measureMemory(): void {
     state: 'pending',
     topic,
     requestId: '',
+    fingerprint: '',
     group: 'bench',
     caller: 0,
     recurrence: undefined,

@@ -15,6 +15,7 @@ import { costOf } from './schedule-table.ts'
 import type { ShardLog } from './shard-log.ts'
 import {
   endedAs,
+  receiptId,
   recordIn,
   scheduleKey,
   type PendingSchedule,
@@ -23,15 +24,20 @@ import {
   type Versioned,
 } from './stored-schedule.ts'
 
-/** What one append takes. */
-const BATCH = { count: 1_000, bytes: 2 * 1024 * 1024 }
+/** What one append takes. A change writes up to two records. */
+const BATCH = { count: 500, bytes: 2 * 1024 * 1024 }
 const WAITING_MAX = 20_000
 
-/** Decides a change from the latest record of its schedule. It throws a SynodError to refuse. */
-export type ChangeRule = (before: Versioned<StoredSchedule> | undefined) => Decision
+/** Decides a change from the latest record of its schedule, and may look up others. It throws a SynodError to refuse. */
+export type ChangeRule = (
+  before: Versioned<StoredSchedule> | undefined,
+  shard: Pick<ShardLog, 'latest'>,
+) => Decision | Promise<Decision>
 
 interface Decision extends ScheduleChange {
   readonly write?: StoredSchedule
+  /** Stored in the same append. */
+  readonly receipt?: StoredSchedule | undefined
 }
 
 interface Waiting {
@@ -46,6 +52,7 @@ export class ScheduleChanges {
   readonly #shard: ShardLog
   readonly #changed: () => void
   #waiting: Waiting[] = []
+  #postponedCount = 0
   #isRunning = false
 
   constructor(shard: ShardLog, changed: () => void) {
@@ -56,12 +63,24 @@ export class ScheduleChanges {
   /** Errors: 'overloaded', 'too-many-schedules', those of the rule and of `ShardLog`. */
   submit(id: ScheduleId, rule: ChangeRule): Promise<ScheduleChange> {
     return new Promise((resolve, reject) => {
-      if (this.#waiting.length >= WAITING_MAX)
+      if (this.#waiting.length + this.#postponedCount >= WAITING_MAX)
         throw new SynodError('overloaded', 'Too many changes of schedules are waiting.', {
           retryAfterMs: 1_000,
         })
-      this.#waiting.push({ id, rule, resolve, reject })
-      if (!this.#isRunning) void this.#run()
+      this.#enqueue({ id, rule, resolve, reject })
+    })
+  }
+
+  #enqueue(waiting: Waiting): void {
+    this.#waiting.push(waiting)
+    if (!this.#isRunning) void this.#run()
+  }
+
+  #retryAfter(firing: Promise<void>, waiting: Waiting): void {
+    this.#postponedCount++
+    void firing.then(() => {
+      this.#postponedCount--
+      this.#enqueue(waiting)
     })
   }
 
@@ -79,7 +98,7 @@ export class ScheduleChanges {
 
   async #storeBatch(): Promise<void> {
     const decided = await this.#decideBatch()
-    const writes = [...decided.values()].flatMap(({ write }) => write ?? [])
+    const writes = [...decided.values()].flatMap(({ write, receipt }) => [receipt ?? [], write ?? []].flat())
     try {
       if (writes.length > 0) await this.#shard.write(writes)
     } catch (error) {
@@ -105,10 +124,14 @@ export class ScheduleChanges {
         later.push(waiting)
         continue
       }
+      const firing = shard.firingOf(waiting.id)
+      if (firing !== undefined) {
+        this.#retryAfter(firing, waiting)
+        continue
+      }
       try {
-        const offset = shard.table.offsetOf(waiting.id)
-        const [before] = offset === undefined ? [] : await shard.read([offset], Infinity)
-        const decision = waiting.rule(before)
+        const before = await shard.latest(waiting.id)
+        const decision = await waiting.rule(before, shard)
         const { write } = decision
         if (write?.state === 'pending') this.#checkRoom(write, before, added)
         if (write !== undefined) keys.add(key)
@@ -150,19 +173,31 @@ export class ScheduleChanges {
 }
 
 export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder: Holder): ChangeRule {
-  const { topic, name, requestId, recurrence, mayReplace } = request
+  const { topic, name, requestId, fingerprint, recurrence } = request
   // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no subject or address.
   const owner = { group: holder.group, caller: hash('sha256', holder.caller, 'buffer')[0]! }
-  return (before) => {
-    if (before?.requestId === requestId) return { outcome: 'duplicate', dueMs: before.dueMs }
-    if (before !== undefined && !mayReplace)
+  return async (before, shard) => {
+    const earlier =
+      requestId === ''
+        ? undefined
+        : before?.requestId === requestId
+          ? before
+          : await shard.latest(receiptId(request))
+    if (earlier?.fingerprint === fingerprint) return { outcome: 'duplicate', dueMs: earlier.dueMs }
+    if (earlier !== undefined)
       throw new SynodError(
         'idempotency-key-reused',
         'This Idempotency-Key was already used for a different request.',
       )
     const record = Buffer.from(request.record, 'base64')
-    const write = { state: 'pending', topic, name, dueMs, requestId, ...owner, recurrence, record } as const
-    return { outcome: before?.state === 'pending' ? 'replaced' : 'created', dueMs, write }
+    const ids = { topic, name, requestId, fingerprint }
+    return {
+      outcome: before?.state === 'pending' ? 'replaced' : 'created',
+      dueMs,
+      write: { state: 'pending', ...ids, dueMs, ...owner, recurrence, record },
+      // A late retry of the replaced request would otherwise undo this one.
+      receipt: before?.requestId ? { ...endedAs('cancelled', before), ...receiptId(before) } : undefined,
+    }
   }
 }
 

@@ -17,7 +17,8 @@ export function nextTurn({ cron, timeZone }: Recurrence, afterMs: number): numbe
   const pattern = isName ? cron : `0 ${cron} ${year - 1}-${year + SCHEDULE_YEARS_MAX - 1}`
   let turns: Cron
   try {
-    turns = new Cron(pattern, { timezone: timeZone })
+    // The library keeps 30 KB for each spelling of a zone. By default it would treat a list of times like a wildcard when clocks change.
+    turns = new Cron(pattern, { timezone: timeZone.toLowerCase(), fixedTimeRule: 'no-wildcard' })
   } catch (error) {
     const reason = (error as Error).message.replace(/^CronPattern: /, '').replace(/\.$/, '')
     throw invalid(`The cron expression '${cron}' is not valid: ${reason}.`, CRON_HINT)

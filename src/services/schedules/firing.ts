@@ -47,7 +47,7 @@ export interface FiringRequest {
   readonly isRetry: boolean
 }
 
-/** Not a fault: a caller has changed a schedule while its record was on its way. The change wins. */
+/** Not a fault: a caller has changed a schedule after the firing's claim ran out. The change wins. */
 export const SCHEDULE_CHANGED = new SynodError('overloaded', 'A schedule changed while it was due.')
 
 /** The schedules that fire together, their records by partition, and what becomes of each schedule. */
@@ -62,10 +62,19 @@ interface Plan {
  * Errors: `SCHEDULE_CHANGED`, and those of `Log.append` and `Transactions.begin`. After any of them, the log of the shard has the truth.
  */
 export async function fire(parts: FiringParts, request: FiringRequest): Promise<number[]> {
-  const { shard, log, transactions, holder } = parts
   const { topic, nowMs, countMax } = request
   requireWritableTopic(topic, true)
-  const plan = planOf(request, await firstPending(shard, topic.partitions[0]!.group, nowMs, countMax))
+  const claim = await parts.shard.claim(topic.partitions[0]!.group, nowMs, countMax)
+  try {
+    return await carryOut(parts, request, planOf(request, await pendingAt(parts.shard, claim.offsets)))
+  } finally {
+    claim.release()
+  }
+}
+
+async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan): Promise<number[]> {
+  const { shard, log, transactions, holder } = parts
+  const { topic } = request
   if (plan.due.length === 0) throw SCHEDULE_CHANGED
   const partitions = [...plan.parts.keys()]
   // A transaction holds its room at the coordinator until a dead partition is back, so such attempts must not pile up.
@@ -105,7 +114,7 @@ export async function fire(parts: FiringParts, request: FiringRequest): Promise<
 /** Ends the first schedules of a deleted topic. */
 export function dropSchedules(shard: ShardLog, topic: GroupId): Promise<void> {
   return shard.inTurn(async () => {
-    const schedules = await firstPending(shard, topic, Infinity, FIRING_COUNT_MAX)
+    const schedules = await pendingAt(shard, shard.table.dueOffsets(topic, Infinity, FIRING_COUNT_MAX))
     if (schedules.length > 0) await shard.write(schedules.map((schedule) => endedAs('cancelled', schedule)))
     await shard.follow('leader')
   })
@@ -115,9 +124,7 @@ function isUnchanged({ table }: ShardLog, schedules: readonly Versioned<PendingS
   return schedules.every((schedule) => table.offsetOf(schedule) === schedule.offset)
 }
 
-async function firstPending(shard: ShardLog, topic: GroupId, untilMs: number, countMax: number) {
-  const places = shard.table.places(topic, [0, 0], countMax)
-  const offsets = places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
+async function pendingAt(shard: ShardLog, offsets: Iterable<number>) {
   return (await shard.read(offsets, BYTES_MAX)).filter((stored) => stored?.state === 'pending')
 }
 

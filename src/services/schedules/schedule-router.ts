@@ -78,10 +78,11 @@ function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader
   }
   const always = (effect: CallEffect) => () => effect
   return {
-    // A repeated put could undo what another caller has stored under that name meanwhile.
+    // Without an id, a repeated put could undo what another caller has stored under that name meanwhile.
     put: define(
       'put',
-      ({ mayReplace }: Parameters<ShardLeader['put']>[0]) => (mayReplace ? 'not-idempotent' : 'idempotent'),
+      ({ requestId }: Parameters<ShardLeader['put']>[0]) =>
+        requestId === '' ? 'not-idempotent' : 'idempotent',
       (leader) => leader.put.bind(leader),
     ),
     cancel: define('cancel', always('idempotent'), (leader) => leader.cancel.bind(leader)),

@@ -48,6 +48,12 @@ export class ScheduleTable {
     return this.#topics.get(topic)?.byDue.from(dueMs, offset, limit) ?? []
   }
 
+  /** The offsets of the first schedules that are due by this time. */
+  dueOffsets(topic: GroupId, untilMs: number, limit: number): number[] {
+    const places = this.places(topic, [0, 0], limit)
+    return places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
+  }
+
   /** Of a schedule that is pending, or whose end is remembered. */
   offsetOf({ topic, name }: ScheduleId): number | undefined {
     return this.#topics.get(topic)?.byName.get(...nameHash(name))?.[3]

@@ -1,4 +1,5 @@
 import { SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { OneAtATime } from '../../base/time/one-at-a-time.ts'
@@ -10,11 +11,27 @@ import { readableEnd, type ReadResult } from '../log/port/log.ts'
 import type { CommittedBatch } from '../log/port/record.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import { ScheduleTable } from './schedule-table.ts'
-import { scheduleAt, scheduleDraft, type StoredSchedule, type Versioned } from './stored-schedule.ts'
+import {
+  scheduleAt,
+  scheduleDraft,
+  type ScheduleId,
+  type StoredSchedule,
+  type Versioned,
+} from './stored-schedule.ts'
 
 const PAGE = { recordsMax: 2_000, bytesMax: 1024 * 1024 }
 /** An open transaction normally ends within milliseconds. */
 const OPEN_TRANSACTION_MS = 2_000
+/** A firing that takes longer is stuck, and must not keep callers from cancelling. */
+const CLAIM_MS = 1_000
+
+/** The schedules that a firing has chosen. */
+export interface Claim {
+  /** In the order of their due times. */
+  readonly offsets: ReadonlySet<number>
+  readonly released: Promise<void>
+  readonly release: () => void
+}
 
 export interface ShardParts {
   readonly log: PartitionLog
@@ -34,6 +51,7 @@ export class ShardLog {
   readonly table = new ScheduleTable()
   readonly #parts: ShardParts
   readonly #turns = new OneAtATime()
+  readonly #claims = new Map<GroupId, Claim>()
   #end = 0
 
   constructor(parts: ShardParts) {
@@ -55,6 +73,37 @@ export class ShardLog {
 
   /** Brings the table up to date. */
   readonly refresh = sharedRun(() => this.inTurn(() => Promise.resolve()))
+
+  /**
+   * Chooses the first due schedules of a topic, and makes their changes wait. Each change would abort the firing, so one caller could
+   * hold up the whole topic. It waits for the change that is being stored.
+   */
+  claim(topic: GroupId, untilMs: number, countMax: number): Promise<Claim> {
+    return this.#turns.run(async () => {
+      let release!: () => void
+      const ended = new Promise<void>((resolve) => (release = resolve))
+      const timer = this.#parts.clock.later(release, CLAIM_MS)
+      const released = ended.then(() => {
+        timer.cancel()
+        if (this.#claims.get(topic) === claim) this.#claims.delete(topic)
+      })
+      const claim = { offsets: new Set(this.table.dueOffsets(topic, untilMs, countMax)), released, release }
+      this.#claims.set(topic, claim)
+      return claim
+    })
+  }
+
+  /** Resolves when the schedule is no longer claimed. Undefined if it is not claimed now. */
+  firingOf(id: ScheduleId): Promise<void> | undefined {
+    const claim = this.#claims.get(id.topic)
+    return claim?.offsets.has(this.table.offsetOf(id) ?? -1) === true ? claim.released : undefined
+  }
+
+  /** Only in a turn. */
+  async latest(id: ScheduleId): Promise<Versioned<StoredSchedule> | undefined> {
+    const offset = this.table.offsetOf(id)
+    return offset === undefined ? undefined : (await this.read([offset], Infinity))[0]
+  }
 
   /** Only in a turn. Errors: those of `Log.append`. */
   async write(schedules: readonly StoredSchedule[], transaction?: TransactionRef): Promise<void> {
@@ -84,7 +133,7 @@ export class ShardLog {
   }
 
   /** The records at these offsets, until they have `bytesMax`. Undefined for one that was replaced and compacted meanwhile. */
-  async read(offsets: readonly number[], bytesMax: number, holder?: Holder) {
+  async read(offsets: Iterable<number>, bytesMax: number, holder?: Holder) {
     const { log, topic, partition } = this.#parts
     const found: (Versioned<StoredSchedule> | undefined)[] = []
     let batch: CommittedBatch | undefined

@@ -27,6 +27,7 @@ interface PendingFields {
   readonly state: 'pending'
   readonly dueMs: number
   readonly requestId: string
+  readonly fingerprint: string
   /** Whose room it takes: the group of a `Holder`, and a hash of its caller. */
   readonly group: string
   readonly caller: number
@@ -35,7 +36,7 @@ interface PendingFields {
   readonly record: Uint8Array
 }
 
-interface EndedFields extends Pick<PendingFields, 'dueMs' | 'requestId'> {
+interface EndedFields extends Pick<PendingFields, 'dueMs' | 'requestId' | 'fingerprint'> {
   readonly state: 'appended' | 'cancelled'
 }
 
@@ -48,6 +49,7 @@ const PENDING = struct<PendingFields>({
   state: implied('pending'),
   dueMs: u64,
   requestId: shortText,
+  fingerprint: shortText,
   group: shortText,
   caller: u8,
   recurrence: optional(struct<Recurrence>({ cron: shortText, timeZone: shortText })),
@@ -57,6 +59,7 @@ const ENDED = struct<EndedFields>({
   state: oneOf(['appended', 'cancelled']),
   dueMs: u64,
   requestId: shortText,
+  fingerprint: shortText,
 })
 const NO_VALUE = new Uint8Array(0)
 
@@ -93,7 +96,16 @@ export function recordIn({ record }: PendingSchedule): ScheduledRecord {
 
 export function endedAs(
   state: EndedFields['state'],
-  { topic, name, dueMs, requestId }: PendingSchedule,
+  { topic, name, dueMs, requestId, fingerprint }: StoredSchedule,
 ): StoredSchedule {
-  return { topic, name, state, dueMs, requestId }
+  return { topic, name, state, dueMs, requestId, fingerprint }
+}
+
+/** Where a request is remembered after another one has replaced its schedule. No caller can choose a name with `~`. */
+export function receiptId({
+  topic,
+  name,
+  requestId,
+}: ScheduleId & Pick<PendingFields, 'requestId'>): ScheduleId {
+  return { topic, name: `${name}~${requestId}` }
 }

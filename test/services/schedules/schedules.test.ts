@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
+import { PartitionLog } from '../../../src/services/log/partition-log.ts'
 import { encodeScheduled } from '../../../src/services/schedules/port/scheduled-record.ts'
 import { SCHEDULE_LIMITS, type ScheduleTiming } from '../../../src/services/schedules/port/schedules.ts'
 import { ShardLog } from '../../../src/services/schedules/shard-log.ts'
@@ -18,7 +19,7 @@ async function scene(t: TestContext) {
   const ports = () => cluster.ports(any().node.self.broker)
   const put = (name: string, timing: ScheduleTiming, { to = topic, holder = HOLDER, value = name } = {}) => {
     const record = encodeScheduled({ ...textRecord(value), form: 'text', partition: undefined })
-    const request = { name, ...timing, record, requestId: name, mayReplace: true }
+    const request = { name, ...timing, record, requestId: '', fingerprint: '' }
     return cluster.finish(ports().schedules.put(to, request, holder))
   }
   return {
@@ -68,6 +69,49 @@ test('a new leader aborts the firing that its predecessor left open, long before
   await cluster.kill(cluster.leaderOf(shards, partition))
   await cluster.pass(2_500)
   assert.deepEqual(await values(), ['a'])
+})
+
+test('a caller that keeps changing its due schedule aborts no firing', async (t) => {
+  const { cluster, topic, put, ports, values } = await scene(t)
+  for (const at of upTo(20)) await put(`s${at}`, { delayMs: 2_000 })
+  const writes = t.mock.method(ShardLog.prototype, 'write')
+  const record = encodeScheduled({ ...textRecord('noise'), form: 'text', partition: undefined })
+  const noise = { name: 'noise', atMs: 0, record, requestId: '', fingerprint: '' }
+  let isOver = false
+  const nagging = upTo(4).map(async () => {
+    while (!isOver) await ports().schedules.put(topic, noise, HOLDER)
+  })
+  const endedNames = () =>
+    writes.mock.calls.flatMap(({ arguments: [all] }) => all).filter(({ state }) => state === 'appended')
+  await cluster.until(() => assert.ok(endedNames().some(({ name }) => name === 's19')))
+  isOver = true
+  await cluster.finish(Promise.all(nagging))
+  await cluster.pass(500)
+  // An aborted firing would have left a gap.
+  const { logEnd } = cluster.brokers[0]!.node.registry.partition(topic.partitions[0]!.group)!
+  assert.equal(logEnd, endedNames().length)
+  assert.notDeepEqual(await values(), [])
+})
+
+test('a change wins against a firing that is stuck', async (t) => {
+  const { cluster, topic, put, ports, values } = await scene(t)
+  await put('a', { delayMs: 1_000 })
+  const { append } = PartitionLog.prototype
+  let proceed: (() => void) | undefined
+  t.mock.method(
+    PartitionLog.prototype,
+    'append',
+    async function (this: PartitionLog, ...all: Parameters<typeof append>) {
+      if (all[0].topic.name === topic.name) await new Promise<void>((resolve) => (proceed = resolve))
+      return append.apply(this, all)
+    },
+  )
+  await cluster.until(() => assert.ok(proceed))
+  const cancelling = ports().schedules.cancel(topic, { name: 'a', keys: undefined }, HOLDER)
+  assert.equal((await cluster.finish(cancelling)).outcome, 'cancelled')
+  proceed!()
+  await cluster.pass(2_000)
+  assert.deepEqual(await values(), [])
 })
 
 test('a topic without a majority delays no other, and its broker reports it', async (t) => {

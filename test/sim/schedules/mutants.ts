@@ -64,6 +64,16 @@ export const SCHEDULE_MUTANTS: readonly BrokersMutant[] = [
     ),
   },
   {
+    name: 'forgets-replaced-request',
+    about: 'A leader remembers only the last request for each name.',
+    swarm: CHURN,
+    install: wrapping(
+      ShardLog,
+      'latest',
+      (latest) => async (id) => (id.name.includes('~') ? undefined : latest(id)),
+    ),
+  },
+  {
     name: 'forgets-ends',
     about: 'A leader forgets at once that a schedule has ended.',
     swarm: CHURN,

@@ -134,7 +134,7 @@ export class SchedulesWorkload implements Workload {
     const delayMs = Math.round(this.#random.exponential(this.#random.pick([30, 300, 1_500])))
     const recurrence = change === 'recur' ? YEARLY : undefined
     if (recurrence !== undefined) this.#recurringCount++
-    const { promised } = await this.#put(name, delayMs, { name, mayReplace: false, recurrence })
+    const { promised, send } = await this.#put(name, delayMs, { name, recurrence })
     if (change === 'none' || change === 'recur') return
     await sleep(this.#clients.context, Math.min(delayMs, 300) + this.#random.between(0, 30))
     const target = { name, keys: undefined }
@@ -147,8 +147,13 @@ export class SchedulesWorkload implements Workload {
     const outcome =
       change === 'cancel'
         ? (await this.#change((schedules, topic) => schedules.cancel(topic, target, HOLDER)))?.outcome
-        : (await this.#put(`${name} again`, 100, { name, mayReplace: true })).outcome
+        : (await this.#put(`${name} again`, 100, { name })).outcome
     this.#demand(outcome !== undefined, `the end of ${name} is forgotten`)
+    if (this.#random.chance(0.3))
+      this.#demand(
+        (await send())?.outcome === 'duplicate',
+        `a late retry of ${name} is taken for a new request`,
+      )
     if (outcome === 'too-late') this.statistics['cancelled too late']++
     // The first response was lost, and only that one reported whether the old record was still there.
     if (outcome === 'duplicate') promised.counts = [0, 1]
@@ -157,20 +162,15 @@ export class SchedulesWorkload implements Workload {
     this.statistics['schedules withdrawn']++
   }
 
-  async #put(
-    value: string,
-    delayMs: number,
-    fields: Pick<PutSchedule, 'name' | 'mayReplace' | 'recurrence'>,
-  ) {
+  async #put(value: string, delayMs: number, fields: Pick<PutSchedule, 'name' | 'recurrence'>) {
     const promised: Promised = { notBeforeMs: this.#trueMs + delayMs, counts: [1] }
     this.#promises.set(value, promised)
     const key = this.#random.pick([undefined, value])
     const record = encodeScheduled({ ...textRecord(value), form: 'text', key, partition: undefined })
     const timing = this.#random.chance(0.5) ? { delayMs } : { atMs: promised.notBeforeMs }
-    const request = { ...fields, ...timing, record, requestId: value }
-    const { outcome, dueMs } = (await this.#change((schedules, topic) =>
-      schedules.put(topic, request, HOLDER),
-    ))!
+    const request = { ...fields, ...timing, record, requestId: value, fingerprint: '' }
+    const send = () => this.#change((schedules, topic) => schedules.put(topic, request, HOLDER))
+    const { outcome, dueMs } = (await send())!
     const isPlausible =
       dueMs >= promised.notBeforeMs - ROUNDING_MS && dueMs <= this.#trueMs + delayMs + DOUBT_MS
     // A recurring schedule may have moved on to its next turn.
@@ -179,7 +179,7 @@ export class SchedulesWorkload implements Workload {
       isPlausible || hasMoved,
       `${value} is due ${dueMs - promised.notBeforeMs} ms after the time that it asked for`,
     )
-    return { promised, outcome }
+    return { promised, outcome, send }
   }
 
   /** Undefined if the schedule is not found. */

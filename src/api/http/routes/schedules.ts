@@ -54,7 +54,7 @@ const recurringShape = {
     ),
   timeZone: z
     .string()
-    .regex(/^[\w/+-]{1,64}$/, 'expected a time zone, such as Europe/Berlin')
+    .regex(/^[A-Za-z][\w/+-]{0,63}$/, 'expected a time zone, such as Europe/Berlin')
     .optional()
     .describe('The IANA time zone of `cron`. The default is UTC.'),
   encoded: z
@@ -152,6 +152,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         ...PARTITION_MISSING,
         ...SCHEDULING_CODES,
         'too-many-partitions',
+        'idempotency-key-reused',
         'key-required',
         'key-misplaced',
         'record-too-large',

@@ -56,14 +56,16 @@ export async function scheduleRecord(
   if (isRestored !== true || topic.config.origin === null) requireWritableTopic(topic, true)
   planAppend(caller, topic, placed, options)
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
-  const attempt = [...ownerOf(caller.principal), idempotency?.key ?? randomUUID()]
-  const name = given ?? GENERATED_NAME_PREFIX + digestOf(attempt)
+  // A generated name comes from the id, so even a request without a key has one.
+  const key = idempotency?.key ?? (given === undefined ? randomUUID() : undefined)
+  const requestId = key === undefined ? '' : digestOf([...ownerOf(caller.principal), key])
+  const name = given ?? GENERATED_NAME_PREFIX + requestId
   const request = {
     ...timing,
     name,
     record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
-    requestId: digestOf([attempt, idempotency?.fingerprint]),
-    mayReplace: given !== undefined,
+    requestId,
+    fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),
   }
   return { ...(await caller.ports.schedules.put(topic, request, caller.meter.holder)), name }
 }

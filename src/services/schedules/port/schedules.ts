@@ -66,10 +66,13 @@ export interface PutSchedule extends ScheduleTiming {
   readonly name: string
   /** From `encodeScheduled`. */
   readonly record: string
-  /** At most 255 bytes. If the last put of this name had the same one, nothing changes, even if the schedule has just ended. */
+  /**
+   * Empty, or a short digest of the caller and its idempotency key. A put of this name with the same one changes nothing, until the
+   * schedule has ended or been replaced for `endedMs`.
+   */
   readonly requestId: string
-  /** If false, a name that another request has used gets 'idempotency-key-reused'. */
-  readonly mayReplace: boolean
+  /** A short digest of the request. A repeated `requestId` with another one gets 'idempotency-key-reused'. */
+  readonly fingerprint: string
 }
 
 export interface ScheduleTarget {

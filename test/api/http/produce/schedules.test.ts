@@ -97,6 +97,24 @@ test('schedules', async (suite) => {
     },
   )
 
+  await suite.test('a late retry of a PUT undoes neither a later one nor a cancellation', async (t) => {
+    const { api, topic, put, appended } = await scene(t, ports)
+    const send = (key: string, body: object) =>
+      put('mail', { text: key, ...body }).set('Idempotency-Key', key)
+    await send('a', { at: PAST }).expect(201)
+    await appended()
+    await send('b', { delay: '1h' }).expect(201)
+    await send('a', { at: PAST })
+      .expect(200)
+      .expect(fields({ duplicate: true, at: PAST }))
+    await send('c', { delay: '1h' }).expect(200)
+    for (const key of ['b', 'c']) await send(key, { delay: '2h' }).expect(problem('idempotency-key-reused'))
+    await api.get(`${topic}/schedules/mail`).expect(fields({ text: 'c' }))
+    await api.delete(`${topic}/schedules/mail`).expect(200)
+    await send('b', { delay: '1h' }).expect(fields({ duplicate: true }))
+    assert.deepEqual(await appended(), ['a'])
+  })
+
   await suite.test('PUT replaces, and DELETE says whether it was too late', async (t) => {
     const { api, topic, put, appended } = await scene(t, ports)
     const cancel = (name: string) => api.delete(`${topic}/schedules/${name}`)
