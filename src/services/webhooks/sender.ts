@@ -7,9 +7,12 @@ import type { Timers } from '../../base/time/clock.ts'
 import type { WaitSignal } from '../../base/time/light-abort.ts'
 import type { Webhook } from '../metadata/port/webhook.ts'
 import type { Destinations } from './destinations.ts'
+import { allowIncoming } from './guarded-socket.ts'
 import type { WebhookOutcome } from './port/webhooks.ts'
 
 const RESPONSE_BYTES_MAX = 1_024
+/** The largest head that Node accepts, and that much of a body in the smallest chunks. */
+const INCOMING_BYTES_MAX = 24 * 1_024
 /** The status has decided the outcome by then. The body only explains it, and frees the connection for the next request. */
 const BODY_WAIT_MS = 1_000
 const INTERIM_RESPONSES_MAX = 8
@@ -20,7 +23,7 @@ const IDLE_SOCKETS_MAX = 32
 const IDLE_MS = 1_500
 /** Node's default of 250 ms gives up on the addresses of a distant receiver too early. */
 const CONNECT = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 }
-/** A shorter header value is no credential, and hiding it would garble the response. */
+/** A shorter text is no credential, and hiding it would garble the response. */
 const CREDENTIAL_CHARS_MIN = 8
 
 const NETWORK_ERRORS: Readonly<Record<string, string>> = {
@@ -92,7 +95,11 @@ export class WebhookSender {
       let response: IncomingMessage | undefined
       let received = Buffer.alloc(0)
       let interimCount = 0
+      let hasEnded = false
       const end = (error?: Error): void => {
+        if (hasEnded) return
+        hasEnded = true
+        if (outgoing.socket !== null) allowIncoming(outgoing.socket, 0)
         timer.cancel()
         signal?.removeEventListener('abort', cancel)
         // A receiver may respond without ever reading the request.
@@ -103,9 +110,10 @@ export class WebhookSender {
       const cancel = () => end(new Error('The broker cancelled the request.'))
       let timer = this.#clock.later(() => end(new Error(`No response within ${timeoutMs} ms.`)), timeoutMs)
       signal?.addEventListener('abort', cancel)
+      outgoing.on('socket', (socket) => allowIncoming(socket, INCOMING_BYTES_MAX))
       outgoing.on('error', end).on('close', () => response ?? end())
       outgoing.on('information', () => {
-        if (++interimCount > INTERIM_RESPONSES_MAX)
+        if (interimCount++ === INTERIM_RESPONSES_MAX)
           end(new Error('The receiver sends only interim responses.'))
       })
       outgoing.on('response', (incoming) => {
@@ -156,12 +164,23 @@ function withFewIdle(Kind: typeof Agent): Agent {
   return agent
 }
 
-/** One line that is safe in a terminal. Error pages like to repeat the request, so it hides the webhook's own headers. */
-function excerpt(text: string, { headers }: Receiver): string {
-  return Object.values(headers)
-    .flatMap((value) => [value, ...value.split(' ')])
-    .filter((word) => word.length >= CREDENTIAL_CHARS_MIN)
-    .reduce((rest, word) => rest.replaceAll(word, HIDDEN), text)
+/**
+ * One line that is safe in a terminal. Error pages like to repeat the request, also cut off or escaped. So it hides every longer part of
+ * the webhook's own headers, and of the path and the query of its URL.
+ */
+function excerpt(whole: string, { headers, url }: Receiver): string {
+  const secrets = [...Object.values(headers), url.replace(/^\w+:\/\/[^/?]*/, '')].join('\n')
+  const text = whole
+    .replaceAll('\\/', '/')
     .replaceAll(/[\s\p{Cc}\p{Cf}]+/gu, ' ')
     .trim()
+  let [shown, hiddenUntil] = ['', -1]
+  for (let at = 0; at < text.length; at++) {
+    const part = text.slice(at, at + CREDENTIAL_CHARS_MIN)
+    if (part.length === CREDENTIAL_CHARS_MIN && part[0] !== ' ' && secrets.includes(part)) {
+      if (at > hiddenUntil) shown += HIDDEN
+      hiddenUntil = at + part.length
+    } else if (at >= hiddenUntil) shown += text[at]
+  }
+  return shown
 }

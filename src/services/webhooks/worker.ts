@@ -8,6 +8,7 @@ import type { UsageTable } from '../access/limits/usage.ts'
 import { UNKNOWN_CALLER } from '../access/principal.ts'
 import type { ConsumerGroups, Fetched, GroupRef, LeasedRecord } from '../groups/port/groups.ts'
 import { webhookGroup } from '../groups/port/name.ts'
+import { GROUP_SETTINGS } from '../groups/port/settings.ts'
 import type { RecordId } from '../groups/port/status.ts'
 import { webhookKey, type Webhook } from '../metadata/port/webhook.ts'
 import { RenewedLease } from './lease.ts'
@@ -146,7 +147,16 @@ export class WebhookWorker {
       const giveBack = mayRun ? take(bytes) : undefined
       if (mayRun && giveBack === undefined) this.#missingBytes ||= bytes
       if (giveBack === undefined) released.push(id)
-      else work.push(this.#deliver(lease, id, eventOf(this.topic, leased), timeoutMs, giveBack))
+      else
+        work.push(
+          this.#deliver(
+            lease,
+            { ...id, attempt: leased.attempt },
+            eventOf(this.topic, leased),
+            timeoutMs,
+            giveBack,
+          ),
+        )
     }
     if (released.length > 0) work.push(lease.settle({ released }))
     this.#leases.add(lease)
@@ -159,7 +169,7 @@ export class WebhookWorker {
 
   async #deliver(
     lease: RenewedLease,
-    id: RecordId,
+    { attempt, ...id }: RecordId & Pick<LeasedRecord, 'attempt'>,
     event: WebhookEvent,
     timeoutMs: number,
     giveBack: () => void,
@@ -173,7 +183,9 @@ export class WebhookWorker {
     // A request that the broker has cancelled says nothing about the receiver.
     if (outcome.status !== undefined || !lease.signal.aborted) {
       this.#count(outcome)
-      const { status, failure: reason, retryAfterMs: delayMs } = outcome
+      const { status, failure: reason, retryAfterMs } = outcome
+      // A receiver that always asks for one second would otherwise use up all attempts in a short outage.
+      const delayMs = retryAfterMs && Math.max(retryAfterMs, defaultBackoffMs(attempt))
       if (status === 410) await this.#pauseGroup()
       await lease.settle(reason === undefined ? { done: [id] } : { failed: [{ ...id, reason, delayMs }] })
     }
@@ -241,4 +253,9 @@ export class WebhookWorker {
     const { id, group, readBytesPerSecond } = this.webhook.owner
     return new Meter(this.#host.usage, { ...UNKNOWN_CALLER, id, limits: { readBytesPerSecond } }, group)
   }
+}
+
+function defaultBackoffMs(attempt: number): number {
+  const { retryMs, retryMaxMs } = GROUP_SETTINGS
+  return Math.min(retryMaxMs.queueDefault, retryMs.default * 2 ** (attempt - 1))
 }

@@ -179,6 +179,18 @@ test('when requests fail', async (t) => {
     assert.ok(Date.parse(nextAttemptAt) > Date.now() + 2_000_000)
   })
 
+  await t.test('a short Retry-After does not shorten the backoff', async () => {
+    const { produce, receiver } = await hooked(
+      {},
+      (_, response) => void response.writeHead(503, { 'retry-after': '1' }).end(),
+    )
+    await produce({ text: 'a' })
+    const secondOf = async (count: number) =>
+      Number((await receiver.request(count)).headers['webhook-timestamp'])
+    const [first, fourth] = [await secondOf(1), await secondOf(4)]
+    assert.ok(fourth - first >= 6, 'It waits for 1, 2 and 4 s.')
+  })
+
   await t.test('a request ends at timeoutMs', async () => {
     const { produce, receiver, shows } = await hooked(
       { config: { timeoutMs: 500, attemptsMax: 1 } },

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { ClientRequest } from 'node:http'
 import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { SYSTEM_CLOCK } from '../../../src/base/time/clock.ts'
@@ -9,7 +10,7 @@ import { within } from '../../support/eventually.ts'
 import { startReceiver } from './receiver.ts'
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z')
-const BEARER = 'Bearer 0123456789abcdef'
+const BEARER = 'Bearer 0123456/89abcdef'
 
 function openSender(t: TestContext, options: Partial<DestinationOptions> = {}) {
   const destinations = new Destinations({
@@ -55,6 +56,13 @@ test('a receiver that misbehaves gets a clear outcome, and loses its connection'
     ['drips the body of a success', drip(chunked(200), '1\r\nx\r\n'), undefined],
     ['floods', drip(chunked(500), `1000\r\n${'x'.repeat(4_096)}\r\n`), /^Status 500: x{1024}$/],
     ['sends interim responses', drip('', 'HTTP/1.1 102 Processing\r\n\r\n'), /only interim/],
+    ['sends only blank lines', drip('', '\r\n'.repeat(10_000)), /sends too much/],
+    [
+      'has a large head and body',
+      drip(`HTTP/1.1 200 OK\r\nX: ${'x'.repeat(16_000)}\r\n\r\n${'x'.repeat(99_000)}`, ''),
+      undefined,
+    ],
+    ['talks on after its response', drip('HTTP/1.1 204 OK\r\n\r\n', '\r\n'), undefined],
     ['closes at once', (socket) => socket.destroy(), /closed the connection/],
     ['closes in its head', (socket) => socket.end('HTTP/1.1 200 OK\r\nX'), /closed the connection/],
     ['closes in its body', (socket) => socket.end(`${chunked(502)}9\r\nbad`), /^Status 502: bad$/],
@@ -73,6 +81,13 @@ test('a receiver that misbehaves gets a clear outcome, and loses its connection'
     await closed
   }
   await Promise.all(cases.map(run))
+})
+
+test('few of a flood of interim responses are parsed', async (t) => {
+  const emit = t.mock.method(ClientRequest.prototype, 'emit')
+  const { url } = await rawReceiver(t, (socket) => socket.write('HTTP/1.1 100 X\r\n\r\n'.repeat(10_000)))
+  assert.match((await openSender(t)(url)).failure!, /only interim/)
+  assert.ok(emit.mock.calls.filter(({ arguments: [name] }) => name === 'information').length < 100)
 })
 
 test('a redirect is a failure, and is not followed', async (t) => {
@@ -122,6 +137,15 @@ test('a failure shows neither control characters nor the credentials that the re
     (_, response) => void response.writeHead(401).end(`\x1b[2Jbad\r\n${BEARER.slice(7)}`),
   )
   assert.equal((await openSender(t)(url)).failure, 'Status 401: [2Jbad (hidden)')
+  const echo = await startReceiver(
+    t,
+    (_, response) =>
+      void response.writeHead(404).end(`No /hooks/s3cr3t for "${BEARER.replace('/', '\\/').slice(0, -3)}`),
+  )
+  assert.equal(
+    (await openSender(t)(`${echo.url}/hooks/s3cr3t`)).failure,
+    'Status 404: No (hidden) for "(hidden)',
+  )
 })
 
 test('connections are reused, but few stay idle', async (t) => {
