@@ -9849,7 +9849,7 @@ paths:
             type: integer
             format: int64
             minimum: 0
-            maximum: 140737488355328
+            maximum: 9007199254740991
             description: "The first offset. Default: the start of the log."
           required: false
           description: "The first offset. Default: the start of the log."
@@ -9859,7 +9859,7 @@ paths:
             type: integer
             format: int64
             minimum: 0
-            maximum: 140737488355328
+            maximum: 9007199254740991
             description: "The end (exclusive). Default: the high watermark."
           required: false
           description: "The end (exclusive). Default: the high watermark."

@@ -117,9 +117,17 @@ export async function readManifest(store: BackupStore, id: string): Promise<Mani
   if (format !== FORMAT)
     throw new CommandError(EXIT.usage, `${name} was written by a newer version of Synod. Use that version.`)
   // Any writer of the target can compute the checksum, so the names are not trusted.
-  if (!backup.topics.flatMap(blocksOf).every((block) => BLOCK_FILE.test(block.file)))
-    throw new DamagedBackupError(name, 'names a file that is not a block')
+  if (!namesOnlyBlocks(backup)) throw new DamagedBackupError(name, 'names a file that is not a block')
   return backup
+}
+
+function namesOnlyBlocks({ topics }: Manifest): boolean {
+  try {
+    return topics.flatMap(blocksOf).every((block) => BLOCK_FILE.test(block.file))
+  } catch {
+    // It does not have the shape of a manifest.
+    return false
+  }
 }
 
 export function blocksOf({ partitions, lists }: SavedTopic): Block[] {

@@ -21,7 +21,19 @@ export interface BackupJob {
   readonly reporter: BackupReporter
 }
 
-/** An issuer or a webhook depends on the surroundings of a cluster. One that this cluster refuses must not keep the records from their users. */
+const REFUSALS = [
+  'invalid-config',
+  'invalid-field',
+  'record-too-large',
+  'key-required',
+  'key-misplaced',
+  'too-many-schedules',
+] as const
+
+/**
+ * An issuer or a webhook depends on the surroundings of a cluster, and a schedule on settings that may have changed after it was put.
+ * One that this cluster refuses must not keep the records from their users.
+ */
 export async function unlessRefused(
   { reporter }: BackupJob,
   what: string,
@@ -31,7 +43,7 @@ export async function unlessRefused(
     await request
     return true
   } catch (error) {
-    if (!isProblemWith(error, 'invalid-config', 'invalid-field')) throw error
+    if (!isProblemWith(error, ...REFUSALS)) throw error
     reporter.warn(`${what} is NOT restored. ${error.message}`)
     return false
   }

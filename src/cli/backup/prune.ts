@@ -40,11 +40,18 @@ export function isSameSeries(...[a, b]: readonly Pick<BackupSummary, 'cluster' |
   return a!.cluster.id === b!.cluster.id && String(a!.selection) === String(b!.selection)
 }
 
-/** Keeps `own` and the newest others of its series, `keep` in all. Call it within `whileMarked`. */
+/** Keeps `own` and the newest others of its series, `keep` in all, and any that began later. Call it within `whileMarked`. */
 export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: number): Promise<Pruned> {
   const { backups } = await readCatalog(job.store)
-  const others = backups.filter((each) => isSameSeries(each, own) && each.id !== own.id).toReversed()
-  const deletedBackups = others.slice(keep - 1).map(({ id }) => id)
+  const series = backups
+    .filter((each) => isSameSeries(each, own))
+    .map(({ id }) => id)
+    .toReversed()
+  const others = series.filter((id) => id !== own.id)
+  // Two runs at once would delete each other's backup. So a run deletes only older ones, and none if its own is gone.
+  const deletedBackups = others
+    .slice(keep - 1)
+    .filter((id) => series.includes(own.id) && series.indexOf(id) > series.indexOf(own.id))
   for (const id of deletedBackups) await job.store.remove(manifestFile(id))
   return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
 }

@@ -3,6 +3,7 @@ import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { majority } from '../../base/majority.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
 import { isInternalTopic, REPLICATION_FACTOR_DEFAULT } from '../../base/topic.ts'
+import { COPY_OFFSET_MAX } from '../../services/log/port/copy.ts'
 import { checkedSegment, listTopics } from '../client/calls.ts'
 import { dataOf } from '../client/cluster-client.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -59,19 +60,20 @@ export async function planRestore(
   const { until, schedules = true, rename = new Map<string, string>() } = wishes
   const saved = backup.topics
     .filter(({ name }) => isTopicChosen(name, wishes.topics))
+    .filter((topic) => fitsOffsets(job, topic))
     .map((topic) => (schedules ? topic : { ...topic, lists: { ...topic.lists, schedules: [] } }))
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
-  const identity = JSON.stringify([until, schedules, saved.map(({ name }) => [name, nameOf(name)])])
-  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}${schedules ? '' : ' --no-schedules'}`
+  const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
+  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}`
   const origin = `restore ${options} (${sha256Of(identity).slice(0, 8)})`
-  const origins = new Map((await listTopics(job.cluster)).map(({ name, config }) => [name, config.origin]))
+  const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
   const states = statesOf(
     saved.map(({ name }) => nameOf(name)),
-    origins,
+    existing,
     origin,
   )
-  checkDeadLetterTopics(saved, nameOf, origins)
+  checkDeadLetterTopics(saved, nameOf, existing)
   const { brokerCount } = await dataOf(job.cluster.api.GET('/v1/cluster'))
   if ((wishes.replicationFactor ?? 0) > brokerCount)
     throw new CommandError(EXIT.usage, `The cluster has only ${countText(brokerCount, 'broker')}.`, {
@@ -99,6 +101,13 @@ export async function planRestore(
   return { origin, options, until, topics, nameOf }
 }
 
+/** Whoever manages one topic can give it such offsets, and must not prevent the restore of the others. */
+function fitsOffsets({ reporter }: BackupJob, { name, partitions }: SavedTopic): boolean {
+  if (partitions.every(({ end }) => end <= COPY_OFFSET_MAX)) return true
+  reporter.warn(`${name} is NOT restored, because it has offsets beyond 2^47.`)
+  return false
+}
+
 function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, string>): void {
   const names = new Set<string>()
   for (const { name: old } of saved) {
@@ -112,19 +121,22 @@ function checkNames(saved: readonly SavedTopic[], rename: ReadonlyMap<string, st
     throw new CommandError(EXIT.usage, `--rename names ${unknown}, which is not among the topics to restore.`)
 }
 
-/** While the last topic has this origin, the restore has created all the others. Those without an origin are then finished. */
+/** While the last topic has this origin, the restore has created all the others before it. Those without an origin are then finished. */
 function statesOf(
   names: readonly string[],
-  origins: ReadonlyMap<string, string | null>,
+  existing: ReadonlyMap<string, Schemas['TopicSummary']>,
   origin: string,
 ): PlannedTopic['state'][] {
-  const areAllCreated = origins.get(names.at(-1) ?? '') === origin
+  const origins = new Map([...existing].map(([name, { config }]) => [name, config.origin]))
+  const last = existing.get(names.at(-1) ?? '')
+  const isOwn = (name: string) =>
+    last?.config.origin === origin && existing.get(name)!.createdAt <= last.createdAt
   const foreign = names.filter((name) => ![undefined, null, origin].includes(origins.get(name)))
   if (foreign.length > 0)
     throw new CommandError(EXIT.refused, `Another restore has begun to fill ${namesText(foreign)}.`, {
       hint: `To finish it, repeat its options, with ${/--.*(?= \()/.exec(origins.get(foreign[0]!)!)?.[0] ?? 'the same backup'}. To give it up, delete its topics.`,
     })
-  const taken = areAllCreated ? [] : names.filter((name) => origins.get(name) === null)
+  const taken = names.filter((name) => origins.get(name) === null && !isOwn(name))
   if (taken.length > 0)
     throw new CommandError(
       EXIT.refused,

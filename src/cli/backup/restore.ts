@@ -31,14 +31,14 @@ export async function restoreTopics(job: BackupJob, plan: RestorePlan): Promise<
   const unfinished = plan.topics.filter(({ state }) => state !== 'finished')
   const storedCounts = await restoreRecords(job, unfinished, plan.until)
   const restored = await sideBySide(unfinished, BLOCKS_AT_ONCE, async (topic) => {
-    const webhookCount = await restoreLists(job, topic, plan)
+    const listCounts = await restoreLists(job, topic, plan)
     await warnOfExpiry(job, topic)
     const [whole, recordCount] = [whenRestored(topic), storedCounts.get(topic.name)!]
     if (recordCount === 0 && whole.recordCount > 0)
       job.reporter.warn(
         `${topic.name} is empty, because the backup has no record of it from before ${plan.until}.`,
       )
-    return { ...whole, recordCount, webhookCount }
+    return { ...whole, recordCount, ...listCounts }
   })
   await withLastAlone(unfinished, async ({ name: topic, config: { closed, retentionMs } }) => {
     await api.PATCH(TOPIC, {

@@ -3,6 +3,7 @@ import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
 import { shellWord } from '../../base/codec/shell-word.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
+import { withHint } from '../client/errors.ts'
 import { sideBySide } from '../process/side-by-side.ts'
 import { countText } from '../process/text.ts'
 import { readBlock, sha256Of, type Block, type BlockWriter, type SavedTopic } from './format.ts'
@@ -54,11 +55,11 @@ export async function saveLists(
   return { lists: { groups, schedules, webhooks }, deadLetterTopics: [...deadLetterTopics] }
 }
 
-/** Call it when the records are stored, and the topic is still read-only. Returns the number of webhooks that the cluster has accepted. */
-export async function restoreLists(job: BackupJob, topic: PlannedTopic, plan: RestorePlan): Promise<number> {
+/** Call it when the records are stored, and the topic is still read-only. Counts what the cluster has accepted. */
+export async function restoreLists(job: BackupJob, topic: PlannedTopic, plan: RestorePlan) {
   await restoreGroups(job, topic, plan)
-  await restoreSchedules(job, topic, plan)
-  return restoreWebhooks(job, topic)
+  const scheduleCount = await restoreSchedules(job, topic, plan)
+  return { scheduleCount, webhookCount: await restoreWebhooks(job, topic) }
 }
 
 async function restoreGroups(
@@ -82,24 +83,33 @@ async function restoreGroups(
 
 /** None fires before the topic opens. If a name is listed twice, the later page wins. */
 async function restoreSchedules(
-  { cluster, store, reporter }: BackupJob,
+  job: BackupJob,
   { name: topic, saved }: PlannedTopic,
   { origin }: RestorePlan,
-): Promise<void> {
-  let dueCount = 0
-  for await (const schedules of pagesOf<Schemas['Schedule']>(store, saved.lists.schedules))
+): Promise<number> {
+  let [count, dueCount] = [0, 0]
+  for await (const schedules of pagesOf<Schemas['Schedule']>(job.store, saved.lists.schedules))
     await sideBySide(schedules, SCHEDULE_REQUESTS_MAX, async ({ name, ...body }) => {
-      const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${body.at}`) }
-      await cluster.api.PUT('/v1/topics/{topic}/schedules/{schedule}', {
-        params: { path: { topic, schedule: name }, header },
-        body,
-      })
+      const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${JSON.stringify(body)}`) }
+      const putting = job.cluster.api
+        .PUT('/v1/topics/{topic}/schedules/{schedule}', {
+          params: { path: { topic, schedule: name }, header },
+          body,
+        })
+        .catch((error: unknown) => {
+          throw withHint(error, {
+            forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
+          })
+        })
+      if (!(await unlessRefused(job, `The schedule ${name} of ${topic}`, putting))) return
+      count++
       if (Date.parse(body.at) <= Date.now()) dueCount++
     })
   if (dueCount > 0)
-    reporter.warn(
+    job.reporter.warn(
       `${countText(dueCount, 'schedule')} of ${topic} came due since the backup, and will fire now.`,
     )
+  return count
 }
 
 /** Each adopts its restored group. */

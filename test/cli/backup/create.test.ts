@@ -126,6 +126,16 @@ test('--keep counts per cluster and selection, and deletes only blocks that no b
   await assert.rejects(backUp('--topics orders,odrers'), /No topic matches odrers/)
 })
 
+test('--keep never deletes a backup that began later, so two runs cannot delete each other', async (t) => {
+  const { source, folder, backUp, manifest } = await startBackupScene(t)
+  await source.topic('orders', 3)
+  let later: Promise<string> | undefined
+  source.proxy.fault = async (request) =>
+    void (isRecordRead(request) && (await (later ??= source.direct(`backup create ${folder} --json`))))
+  assert.deepEqual((await backUp('--keep 1')).deletedBackups, [])
+  await manifest((JSON.parse(await later!) as { id: string }).id)
+})
+
 test('--keep spares the blocks of a backup that is running, until its mark has expired', async (t) => {
   const { source, folder, backUp, blockFiles } = await startBackupScene(t)
   const pruneAll = () => source.direct(`backup create ${folder} --full --keep 1`)

@@ -4,6 +4,7 @@ import { writeManifest } from '../../../src/cli/backup/format.ts'
 import { FolderStore } from '../../../src/cli/backup/stores/folder-store.ts'
 import { getGroup, getTopic } from '../../../src/cli/client/calls.ts'
 import { dataOf } from '../../../src/cli/client/cluster-client.ts'
+import { COPY_OFFSET_MAX } from '../../../src/services/log/port/copy.ts'
 import { eventually } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { NO_QUORUM } from '../faulty-proxy.ts'
@@ -147,7 +148,7 @@ test('--until cuts the records, moves groups back, and uses the first backup aft
 
   const text = await restore(`--until ${time}`)
   assert.ok(text.includes(`Backup ${id}`))
-  assert.match(text, /Restored 1 topic, 3 records.*This backup lacks deleted/s)
+  assert.match(text, /Restored 1 topic, 3 records.*This backup lacks records of deleted/s)
   assert.equal(await fresh.exported('jobs'), expected)
   assert.equal(
     (await getGroup(fresh.cluster, { topic: 'jobs', name: 'mailer' })).partitions[0]!.nextOffset,
@@ -159,6 +160,51 @@ test('--until cuts the records, moves groups back, and uses the first backup aft
     /1 topic, 0 records.*early is empty/s,
   )
   await assert.rejects(restore('--until 2026-01-31T12:00'), /with its zone/)
+})
+
+test('--until names the earlier backup if a topic was replaced or trimmed after that time', async (t) => {
+  const { source, backUp, restore } = await startBackupScene(t)
+  for (const name of ['kept', 'replaced', 'trimmed']) await source.topic(name, 3)
+  const { id } = await backUp()
+  const time = await timeBetween()
+  await source.direct('topic trim trimmed --partition 0 --before 1')
+  await source.direct('topic delete replaced --yes')
+  await source.topic('replaced', 1)
+  await backUp()
+  assert.match(
+    await restore(`--until ${time} --dry-run`),
+    new RegExp(`lacks records of replaced and trimmed, .* --backup ${id}`),
+  )
+})
+
+test('a restore does not take a topic that someone has created meanwhile for its own', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t)
+  for (const name of ['a', 'b']) await source.topic(name, 2)
+  await backUp()
+  fresh.proxy.fault = ({ method }) => (method === 'POST' ? NO_QUORUM : undefined)
+  await assert.rejects(restore('--retry-seconds 0'), { exitCode: 75 })
+  fresh.proxy.fault = () => {}
+  await fresh.direct('topic delete a --yes')
+  await fresh.topic('a', 5)
+  await assert.rejects(restore(), /already has a,/)
+})
+
+test('a topic or a schedule that a cluster refuses spoils neither the backup nor the restore', async (t) => {
+  const { source, fresh, backUp, restore } = await startBackupScene(t)
+  await source.topic('far', 0, '--config origin=x')
+  await fetch(`${source.url}/v1/topics/far/partitions/0/copy?start=${COPY_OFFSET_MAX}`, { method: 'POST' })
+  await source.direct('topic set far origin=null')
+  await source.put('far', { text: 'beyond' })
+  await source.topic('mails', 1)
+  await source.direct(`schedule put mails long ${'x'.repeat(999)} --delay 1h`)
+  await source.direct('schedule put mails short x --delay 1h')
+  await source.direct('topic set mails recordBytesMax=500')
+  await backUp()
+  assert.match(
+    await restore(),
+    /1 topic, 1 record, 1 schedule .*far is NOT restored.*schedule long of mails is NOT restored/s,
+  )
+  await fresh.put('mails', { text: 'open' })
 })
 
 test('--backup takes a day or yesterday, and records that have expired need --retention', async (t) => {

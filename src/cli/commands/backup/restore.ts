@@ -1,7 +1,19 @@
 import { shellWord } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
-import { chooseBackup, readCatalog, type BackupSummary, type BackupWish } from '../../backup/catalog.ts'
-import { DamagedBackupError, type Manifest, type SavedAccess } from '../../backup/format.ts'
+import {
+  chooseBackup,
+  isTopicChosen,
+  readCatalog,
+  type BackupSummary,
+  type BackupWish,
+} from '../../backup/catalog.ts'
+import {
+  DamagedBackupError,
+  readManifest,
+  type Manifest,
+  type SavedAccess,
+  type SavedTopic,
+} from '../../backup/format.ts'
 import { isSameSeries } from '../../backup/prune.ts'
 import { planRestore, type RestoreWishes } from '../../backup/restore-plan.ts'
 import { restoreTopics, whenRestored, type RestoredTopic } from '../../backup/restore.ts'
@@ -30,7 +42,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
   const wanted = chosenAccess(run, backup, series.at(-1)!, options)
   if (wanted.keys.length + wanted.issuers.length > 0)
     checkAdministrator(await dataOf(job.cluster.api.GET('/v1/whoami')))
-  warnOfDeletedTopics(run, series, backup, options)
+  await warnOfLaterLosses(run, series, backup, options)
   const finished = plan.topics.filter(({ state }) => state === 'finished').map(({ name }) => name)
   if (plan.topics.some(({ state }) => state !== 'missing'))
     run.note(
@@ -125,19 +137,34 @@ function checkAdministrator({ grants }: { readonly grants: readonly string[] }):
     })
 }
 
-/** `--until` chooses a later backup, which lacks a topic that was deleted in between. */
-function warnOfDeletedTopics(
+/** `--until` chooses a later backup, which lacks what was deleted in between. That may be the very accident to undo. */
+async function warnOfLaterLosses(
   run: BackupRun,
   backups: readonly BackupSummary[],
   backup: Manifest,
-  { until, topics }: RestoreOptions,
-): void {
-  if (until === undefined || topics !== undefined) return
-  const earlier = backups.findLast(({ createdAt }) => createdAt < until)
-  const names = new Set(backup.topics.map(({ name }) => name))
-  const deleted = earlier?.topics.map(({ name }) => name).filter((name) => !names.has(name)) ?? []
-  if (deleted.length > 0)
-    run.warn(`This backup lacks ${namesText(deleted)}, deleted after the backup ${earlier!.id}.`)
+  { until, topics: patterns }: RestoreOptions,
+): Promise<void> {
+  if (until === undefined) return
+  const id = backups.findLast(({ createdAt }) => createdAt < until && createdAt < backup.createdAt)?.id
+  const earlier = id === undefined ? undefined : await readManifest(run.store, id)
+  const later = new Map(backup.topics.map((topic) => [topic.id, topic]))
+  const names = earlier?.topics
+    .filter((topic) => isTopicChosen(topic.name, patterns) && hasLost(topic, later.get(topic.id)))
+    .map(({ name }) => name)
+  if (names !== undefined && names.length > 0)
+    run.warn(
+      `This backup lacks records of ${namesText(names)}, deleted after the backup before it. To get those: --backup ${id}`,
+    )
+}
+
+/** What retention takes bit by bit is no surprise. */
+function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boolean {
+  if (later === undefined) return true
+  const expires = (later.config.retentionMs ?? later.config.retentionBytes) !== null
+  return partitions.some(({ start, end }, index) => {
+    const laterStart = later.partitions[index]!.start
+    return start < end && (expires ? laterStart >= end : laterStart > start)
+  })
 }
 
 function withAdvice(error: unknown, advice: string): unknown {

@@ -8,7 +8,7 @@ export const COPY_TYPE = 'application/vnd.synod.copy'
 /** The limits of one request. The largest record fits. */
 export const COPY_BYTES_MAX = 16 * 1024 * 1024
 export const COPY_SEGMENTS_MAX = 4_096
-/** Half of what the key index can store, so that a restored partition has room to grow. */
+/** The end of what a restore takes. It is half of what the key index can store, so that a restored partition has room to grow. */
 export const COPY_OFFSET_MAX = 2 ** 47
 
 /**
@@ -97,7 +97,7 @@ export function segmentsOf(copy: Buffer, countMax = Infinity): Segment[] {
       throw invalidCopy(`The copy has no whole segment at byte ${at}.`)
     const bytes = copy.subarray(at, at + length)
     const [from, next] = [Number(bytes.readBigUInt64BE(4)), Number(bytes.readBigUInt64BE(12))]
-    if (next <= from || next > COPY_OFFSET_MAX)
+    if (next <= from || !Number.isSafeInteger(next))
       throw invalidCopy(`The segment at byte ${at} names the offsets from ${from} up to ${next}.`)
     const expected = segments.at(-1)?.next ?? from
     if (from !== expected)

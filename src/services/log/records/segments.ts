@@ -1,7 +1,7 @@
 // The segments of a copy (../port/copy.ts): how they are built, checked and cut, and how readers get them from the log.
 import { asBuffer, writeU32 } from '../../../base/codec/bytes.ts'
 import { hasCode } from '../../../base/errors.ts'
-import { invalidCopy, SEGMENT_HEAD_BYTES, segmentsOf, type Segment } from '../port/copy.ts'
+import { COPY_OFFSET_MAX, invalidCopy, SEGMENT_HEAD_BYTES, segmentsOf, type Segment } from '../port/copy.ts'
 import type { CommittedBatch, LogPlace } from '../port/record.ts'
 import {
   batchBody,
@@ -12,10 +12,18 @@ import {
   type EncodedRecord,
 } from './committed-batch.ts'
 import { eachRecord, peekBatch, RECORDS_PER_BATCH_MAX, SPARSE } from './record-batch.ts'
-import { checkRecordEncoding, MalformedBatchError, requireForm, writeInt53 } from './record-codec.ts'
+import {
+  checkRecordEncoding,
+  MalformedBatchError,
+  requireForm,
+  VALUE_BYTES_MAX,
+  writeInt53,
+} from './record-codec.ts'
 
 /** A reader of one record loads its whole segment. A segment ends with the record that reaches this size. */
 const SEGMENT_BYTES = { usual: 256 * 1024, max: 1024 * 1024 }
+/** No topic takes more for key, headers and value together. The rest is for the lengths of the headers. */
+const STORED_RECORD_BYTES_MAX = VALUE_BYTES_MAX + 1024 * 1024
 /** The last time that RFC 3339 can express. */
 const APPENDED_AT_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
 
@@ -51,6 +59,7 @@ export function packSegments(from: number, next: number, records: readonly Encod
 /** Checks everything that the log relies on. Error: 'invalid-copy'. */
 export function checkSegment(segment: Segment): SegmentTimes {
   try {
+    requireForm(segment.next <= COPY_OFFSET_MAX, 'It has offsets beyond 2^47.')
     return segment.bytes.length === SEGMENT_HEAD_BYTES
       ? { lastMs: undefined, stamps: undefined }
       : checkRecords(segment)
@@ -71,7 +80,7 @@ function checkRecords({ from, next, bytes }: Segment): SegmentTimes {
     const [offset, appendedAtMs] = [batch.offsetOf(index), batch.appendedAtMsOf(index)]
     requireForm(offset >= lowest && offset < next, 'An offset goes back, or lies outside of its range.')
     requireForm(appendedAtMs <= APPENDED_AT_MS_MAX, 'An append time lies beyond the year 9999.')
-    requireForm(start <= SEGMENT_BYTES.max, 'It is too large.')
+    requireForm(start <= SEGMENT_BYTES.max && end - start <= STORED_RECORD_BYTES_MAX, 'It is too large.')
     const timestampMs = checkRecordEncoding(body, start, end)
     lowest = offset + 1
     lastMs = Math.max(lastMs, appendedAtMs)

@@ -19,8 +19,8 @@ import { findTopicPartition } from '../partitions.ts'
 const COPY_PATH = '/v1/topics/{topic}/partitions/{partition}/copy'
 const COPY_CODES = [...PARTITION_MISSING, 'upgrade-unfinished', 'replica-damaged', ...UNREACHABLE] as const
 
-const offsetParameter = (description: string) =>
-  integerParameter(description, { min: 0, max: COPY_OFFSET_MAX })
+const offsetParameter = (description: string, max = Number.MAX_SAFE_INTEGER) =>
+  integerParameter(description, { min: 0, max })
 const segments = z.string().openapi({ format: 'binary' })
 
 const boundsSchema = z
@@ -123,6 +123,7 @@ export const RECORD_COPY_ENDPOINTS: readonly Endpoint[] = [
         query: z.object({
           start: offsetParameter(
             'The `logStart` of the source. The partition is trimmed to this offset, which may lie beyond its end.',
+            COPY_OFFSET_MAX,
           ),
           before: givenTime(
             'The restore ends at the first record that was appended at or after this time.',
