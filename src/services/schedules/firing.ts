@@ -66,7 +66,7 @@ export async function fire(parts: FiringParts, request: FiringRequest): Promise<
   requireWritableTopic(topic, true)
   const claim = await parts.shard.claim(topic.partitions[0]!.group, nowMs, countMax)
   try {
-    return await carryOut(parts, request, planOf(request, await pendingAt(parts.shard, claim.offsets)))
+    return await carryOut(parts, request, planOf(request, await pendingAt(parts.shard, [...claim.offsets])))
   } finally {
     claim.release()
   }
@@ -124,7 +124,7 @@ function isUnchanged({ table }: ShardLog, schedules: readonly Versioned<PendingS
   return schedules.every((schedule) => table.offsetOf(schedule) === schedule.offset)
 }
 
-async function pendingAt(shard: ShardLog, offsets: Iterable<number>) {
+async function pendingAt(shard: ShardLog, offsets: readonly number[]) {
   return (await shard.read(offsets, BYTES_MAX)).filter((stored) => stored?.state === 'pending')
 }
 

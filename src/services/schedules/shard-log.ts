@@ -12,8 +12,8 @@ import type { CommittedBatch } from '../log/port/record.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import { ScheduleTable } from './schedule-table.ts'
 import {
-  scheduleAt,
   scheduleDraft,
+  schedulesOf,
   type ScheduleId,
   type StoredSchedule,
   type Versioned,
@@ -133,21 +133,22 @@ export class ShardLog {
   }
 
   /** The records at these offsets, until they have `bytesMax`. Undefined for one that was replaced and compacted meanwhile. */
-  async read(offsets: Iterable<number>, bytesMax: number, holder?: Holder) {
+  async read(offsets: readonly number[], bytesMax: number, holder?: Holder) {
     const { log, topic, partition } = this.#parts
     const found: (Versioned<StoredSchedule> | undefined)[] = []
     let batch: CommittedBatch | undefined
     let bytes = 0
-    for (const offset of offsets) {
+    while (found.length < offsets.length) {
+      const offset = offsets[found.length]!
       if (batch === undefined || offset < batch.baseOffset || offset >= batch.endOffset) {
         const loaded = await log.batchAt(topic, partition, offset, holder)
         batch = typeof loaded === 'number' ? undefined : loaded
       }
-      const index = batch?.indexAt(offset) ?? 0
-      const stored = batch?.offsetOf(index) === offset ? scheduleAt(batch, index) : undefined
-      found.push(stored)
-      bytes += stored?.state === 'pending' ? stored.record.length : 0
-      if (bytes >= bytesMax) break
+      for (const stored of runAt(batch, offsets, found.length)) {
+        found.push(stored)
+        bytes += stored?.state === 'pending' ? stored.record.length : 0
+        if (bytes >= bytesMax) return found
+      }
     }
     return found
   }
@@ -173,6 +174,14 @@ export class ShardLog {
 }
 
 function* schedulesIn({ batches }: ReadResult, from: number): Generator<Versioned<StoredSchedule>> {
-  for (const batch of batches)
-    for (let index = batch.indexAt(from); index < batch.recordCount; index++) yield scheduleAt(batch, index)
+  for (const batch of batches) yield* schedulesOf(batch, batch.indexAt(from), batch.recordCount)
+}
+
+/** The records of the offsets from `offsets[at]` on, as long as they are neighbours in the batch. One undefined if it lacks the first. */
+function runAt(batch: CommittedBatch | undefined, offsets: readonly number[], at: number) {
+  if (batch === undefined) return [undefined]
+  const first = batch.indexAt(offsets[at]!)
+  let end = first
+  while (end < batch.recordCount && batch.offsetOf(end) === offsets[at + end - first]) end++
+  return end === first ? [undefined] : schedulesOf(batch, first, end)
 }

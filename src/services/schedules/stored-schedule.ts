@@ -12,7 +12,7 @@ import {
   u64,
 } from '../../base/codec/layout.ts'
 import type { GroupId } from '../../base/ids.ts'
-import { ABSENT, SPAN } from '../log/port/record-spans.ts'
+import { ABSENT, nextSpan, SPAN } from '../log/port/record-spans.ts'
 import type { CommittedBatch, RecordDraft } from '../log/port/record.ts'
 import { SCHEDULED_RECORD, type ScheduledRecord } from './port/scheduled-record.ts'
 import type { Recurrence } from './port/schedules.ts'
@@ -61,6 +61,8 @@ const ENDED = struct<EndedFields>({
   requestId: shortText,
   fingerprint: shortText,
 })
+/** In the span of a header, after its name. */
+const HEADER_VALUE = 2
 const NO_VALUE = new Uint8Array(0)
 
 export function scheduleKey({ topic, name }: ScheduleId): string {
@@ -74,20 +76,25 @@ export function scheduleDraft(stored: StoredSchedule): RecordDraft {
     : { ...fields, form: 'tombstone', value: NO_VALUE, headers: [['end', toBytes(ENDED, stored)]] }
 }
 
-/** Decodes only this record of the batch. */
-export function scheduleAt(batch: CommittedBatch, index: number): Versioned<StoredSchedule> {
-  const { bytes, fields } = batch.spans(index, index + 1)
+/** Decodes the records with the indexes from `first` up to `end`. Each call walks through the whole batch. */
+export function* schedulesOf(
+  batch: CommittedBatch,
+  first: number,
+  end: number,
+): Generator<Versioned<StoredSchedule>> {
+  const { bytes, fields } = batch.spans(first, end)
   const field = (at: number) => bytes.subarray(fields[at], fields[at]! + fields[at + 1]!)
-  const key = field(SPAN.key).toString()
-  const slash = key.lastIndexOf('/')
-  const id = {
-    topic: Number(key.slice(0, slash)) as GroupId,
-    name: key.slice(slash + 1),
-    offset: batch.offsetOf(index),
+  for (let [index, span] = [first, 0]; span < fields.length; index++, span = nextSpan(fields, span)) {
+    const keyAt = fields[span + SPAN.key]!
+    const key = bytes.toString('utf8', keyAt, keyAt + fields[span + SPAN.keyLength]!)
+    const slash = key.lastIndexOf('/')
+    const stored =
+      fields[span + SPAN.valueLength] === ABSENT
+        ? fromBytes(ENDED, field(span + SPAN.headers + HEADER_VALUE))
+        : fromBytes(PENDING, field(span + SPAN.value))
+    const [topic, name] = [Number(key.slice(0, slash)) as GroupId, key.slice(slash + 1)]
+    yield Object.assign(stored, { topic, name, offset: batch.offsetOf(index) })
   }
-  return fields[SPAN.valueLength] === ABSENT
-    ? Object.assign(fromBytes(ENDED, field(SPAN.headers + 2)), id)
-    : Object.assign(fromBytes(PENDING, field(SPAN.value)), id)
 }
 
 export function recordIn({ record }: PendingSchedule): ScheduledRecord {
