@@ -101,7 +101,7 @@ export async function planRestore(
   return { origin, options, until, topics, nameOf }
 }
 
-/** Whoever manages one topic can give it such offsets, and must not prevent the restore of the others. */
+/** A caller that manages one topic can give it such offsets, and must not prevent the restore of the others. */
 function fitsOffsets({ reporter }: BackupJob, { name, partitions }: SavedTopic): boolean {
   if (partitions.every(({ end }) => end <= COPY_OFFSET_MAX)) return true
   reporter.warn(`${name} is NOT restored, because it has offsets beyond 2^47.`)

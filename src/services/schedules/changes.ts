@@ -177,12 +177,8 @@ export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder
   // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no subject or address.
   const owner = { group: holder.group, caller: hash('sha256', holder.caller, 'buffer')[0]! }
   return async (before, shard) => {
-    const earlier =
-      requestId === ''
-        ? undefined
-        : before?.requestId === requestId
-          ? before
-          : await shard.latest(receiptId(request))
+    const findEarlier = () => (before?.requestId === requestId ? before : shard.latest(receiptId(request)))
+    const earlier = requestId === '' ? undefined : await findEarlier()
     if (earlier?.fingerprint === fingerprint) return { outcome: 'duplicate', dueMs: earlier.dueMs }
     if (earlier !== undefined)
       throw new SynodError(
@@ -213,7 +209,7 @@ export function cancelRule(target: ScheduleTarget): ChangeRule {
 export function moveRule(target: ScheduleTarget, dueMs: number, nowMs: number): ChangeRule {
   return (before) => {
     const schedule = pendingOf(before, target)
-    // A write would abort the firing that is probably under way.
+    // A schedule that is already due keeps its place.
     if (Math.max(schedule.dueMs, dueMs) <= nowMs) return { outcome: 'moved', dueMs: schedule.dueMs }
     return { outcome: 'moved', dueMs, write: { ...schedule, dueMs } }
   }

@@ -23,7 +23,7 @@ export function allowIncoming(socket: Duplex, bytes: number): void {
       const slice = chunk.subarray(at, at + SLICE_BYTES)
       allowance.bytes -= slice.length
       if (allowance.bytes >= 0) wantsMore = push(slice)
-      else socket.destroy(new Error('The receiver sends too much that is no response.'))
+      else socket.destroy(new Error('The receiver sends too much before its response.'))
     }
     return wantsMore
   }
