@@ -71,7 +71,7 @@ interface ConfirmProps {
 }
 
 /** Names the cluster, because the dialog covers the header, and the user may have several clusters open. */
-export function DialogHead({ title }: { title: string }) {
+function DialogHead({ title }: { title: string }) {
   // The header's name can be half a minute old.
   useNameUpdates()
   return (
