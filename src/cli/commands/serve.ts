@@ -145,7 +145,7 @@ async function run(
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../broker/broker.ts')
-  paceGarbageCollection(config.memory.budgetBytes)
+  const collection = paceGarbageCollection(config.memory.budgetBytes)
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }
@@ -153,6 +153,7 @@ async function run(
   // A stop request must also work while the start hangs.
   const broker = await Promise.race([starting, stopRequested.then(() => undefined)])
   if (broker === undefined) return stopWithin(async () => (await starting).stop())
+  collection.started()
   machine?.serve(broker)
   const isStopRequested = await Promise.race([
     broker.ready.then(() => false),

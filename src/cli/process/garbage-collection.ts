@@ -40,17 +40,22 @@ export function holdYoungGeneration(): void {
   setYoungFactor(1)
 }
 
-/** Call it when the broker's code is loaded, because earlier collections say nothing about its work. */
-export function paceGarbageCollection(budgetBytes: number): void {
+/**
+ * Call it when the broker's code is loaded, because earlier collections say nothing about its work. Call `started` when the broker has
+ * started: the start allocates so much between two checks that the young generation would double twice.
+ */
+export function paceGarbageCollection(budgetBytes: number): { readonly started: () => void } {
   const collections = new Collections()
+  let hasStarted = false
   const adjust = (): void => {
     const { sinceFullMs, youngTimeShare } = collections.check()
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
     setGrowthPercent(growthPercent(sinceFullMs, heapBytes + bufferBytes, budgetBytes))
-    setYoungFactor(maySemiSpaceDouble(youngTimeShare, semiSpaceBytes(), budgetBytes) ? 2 : 1)
+    setYoungFactor(hasStarted && maySemiSpaceDouble(youngTimeShare, semiSpaceBytes(), budgetBytes) ? 2 : 1)
   }
   adjust()
   setInterval(adjust, CHECK_MS).unref()
+  return { started: () => void (hasStarted = true) }
 }
 
 function semiSpaceBytes(): number {
