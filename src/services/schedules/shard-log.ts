@@ -26,7 +26,7 @@ const OPEN_TRANSACTION_MS = 2_000
 const CLAIM_MS = 1_000
 
 /** The schedules that a firing has chosen. */
-export interface Claim {
+interface Claim {
   /** In the order of their due times. */
   readonly offsets: ReadonlySet<number>
   readonly released: Promise<void>

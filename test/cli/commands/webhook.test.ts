@@ -20,7 +20,7 @@ test('synod webhook takes a webhook through its life', async (t) => {
   )
   const [secret] = /whsec_\S+/.exec(created)!
   await shows(
-    /Parked records\..*\nWhy requests have failed: Status 500: out of stock\n.*webhook replay t1 shop/,
+    /Parked records\..*\nWhy requests have failed: Status 500: out of stock\n.*--state parked\n.*webhook replay t1 shop/,
   )
   assert.match(await synod('webhook list t1'), /^t1 +shop +parked records +0 +1 +http:\/\/127.0.0.1:\d+$/m)
   await assert.rejects(synod('webhook test t1 shop'), /The test has failed. Status 500/)
