@@ -33,7 +33,7 @@ test('V8 grows the young generation of a process that is busy collecting it', as
     import { getHeapSpaceStatistics } from 'node:v8'
     import { holdYoungGeneration, paceGarbageCollection } from '${MODULE.href}'
     holdYoungGeneration()
-    paceGarbageCollection(2 ** 30)
+    paceGarbageCollection(2 ** 30).started()
     const youngBytes = () => getHeapSpaceStatistics().find((each) => each.space_name === 'new_space').space_size
     for (let kept = [], turn = 0; youngBytes() < 16 * 2 ** 20; await setImmediate())
       kept[turn++ % 100] = Array.from({ length: 1_000 }, () => ({}))
