@@ -22,7 +22,7 @@ const DOT = 0x2e
 const ZERO = 0x30
 const LOWER_CASE = 0x20
 const LETTER_E = 0x65
-const LETTER_U = 0x75
+export const LETTER_U = 0x75
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

@@ -27,7 +27,6 @@ const REFUSALS = [
   'record-too-large',
   'key-required',
   'key-misplaced',
-  'too-many-schedules',
 ] as const
 
 /**

@@ -47,11 +47,9 @@ export async function pruneBackups(job: BackupJob, own: BackupSummary, keep: num
     .filter((each) => isSameSeries(each, own))
     .map(({ id }) => id)
     .toReversed()
-  const others = series.filter((id) => id !== own.id)
+  const ownIndex = series.indexOf(own.id)
   // Two runs at once would delete each other's backup. So a run deletes only older ones, and none if its own is gone.
-  const deletedBackups = others
-    .slice(keep - 1)
-    .filter((id) => series.includes(own.id) && series.indexOf(id) > series.indexOf(own.id))
+  const deletedBackups = ownIndex < 0 ? [] : series.slice(Math.max(keep, ownIndex + 1))
   for (const id of deletedBackups) await job.store.remove(manifestFile(id))
   return { deletedBackups, freedBytes: await deleteUnusedBlocks(job, own.id) }
 }

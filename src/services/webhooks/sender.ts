@@ -23,7 +23,7 @@ const IDLE_SOCKETS_MAX = 32
 const IDLE_MS = 1_500
 /** Node's default of 250 ms gives up on the addresses of a distant receiver too early. */
 const CONNECT = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 }
-/** A shorter text is no credential, and hiding it would garble the response. */
+/** The broker does not hide shorter matches, because ordinary words of the response would match too. */
 const CREDENTIAL_CHARS_MIN = 8
 
 const NETWORK_ERRORS: Readonly<Record<string, string>> = {

@@ -6,6 +6,7 @@ import {
   COMMA,
   endOfValue,
   JsonFault,
+  LETTER_U,
   OPEN_BRACE,
   OPEN_BRACKET,
   QUOTE,
@@ -17,7 +18,6 @@ import { KEY_BYTES_MAX, LONE_SURROGATE } from '../../service/produce/record-limi
 /** A JSON pointer (RFC 6901) to something inside a value. */
 export const KEY_POINTER = /^(?:\/(?:[^/~]|~[01])*)+$/
 const INDEX = /^(?:0|[1-9]\d*)$/
-const LETTER_U = 0x75
 /** Any other letter after a backslash stands for itself. */
 const SHORT_ESCAPES: Readonly<Record<number, number>> = { 0x62: 8, 0x74: 9, 0x6e: 10, 0x66: 12, 0x72: 13 }
 

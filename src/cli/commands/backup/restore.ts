@@ -64,7 +64,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     const next = error instanceof DamagedBackupError ? 'Delete them, or repair the file and' : 'To continue,'
     throw withAdvice(
       error,
-      `Unfinished topics take no writes. ${next} run the command again with ${plan.options}`,
+      `Unfinished topics take no writes. ${next} run the command again with ${plan.options}${options.schedules === false ? ' --no-schedules' : ''}`,
     )
   })
   const access = await restoreAccess(job, wanted).catch((error: unknown) => {
@@ -157,7 +157,7 @@ async function warnOfLaterLosses(
     )
 }
 
-/** What retention takes bit by bit is no surprise. */
+/** Retention trims a topic between any two backups, so there it counts only if none of the earlier records is left. */
 function hasLost({ partitions }: SavedTopic, later: SavedTopic | undefined): boolean {
   if (later === undefined) return true
   const expires = (later.config.retentionMs ?? later.config.retentionBytes) !== null
