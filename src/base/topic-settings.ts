@@ -2,12 +2,8 @@ import type { FeatureLevel } from './feature-level.ts'
 import { Settings, type ConfigOf, type Setting } from './settings.ts'
 
 type TopicSetting = Exclude<Setting, { kind: 'name' }> & {
-  /** The feature level that introduced the setting. Below it, only the default is accepted. */
-  readonly level: FeatureLevel
-  /** The words that a later level added. */
-  readonly wordLevels?: Readonly<Record<string, FeatureLevel>>
-  /** The upper bound before a later level raised it. */
-  readonly formerMax?: { readonly value: number; readonly raisedAtLevel: FeatureLevel }
+  /** The feature level that introduced the setting, if it is not the first. Below it, only the default is accepted. */
+  readonly level?: FeatureLevel
 }
 
 const MIB = 1024 * 1024
@@ -23,7 +19,6 @@ const UNBOUNDED = Number.MAX_SAFE_INTEGER
 export const TOPIC_SETTINGS = {
   retentionMs: {
     kind: 'number',
-    level: 1,
     default: null,
     min: 1_000,
     max: UNBOUNDED,
@@ -32,7 +27,6 @@ export const TOPIC_SETTINGS = {
   },
   retentionBytes: {
     kind: 'number',
-    level: 1,
     default: null,
     min: MIB,
     max: UNBOUNDED,
@@ -41,15 +35,12 @@ export const TOPIC_SETTINGS = {
   },
   cleanup: {
     kind: 'word',
-    level: 1,
     default: 'delete',
     words: ['delete', 'none', 'compact', 'compact-delete'],
-    wordLevels: { compact: 3, 'compact-delete': 3 },
     doc: '`delete` applies retention. `compact` keeps the latest record of each key, and `compact-delete` does both. With `none`, only an explicit trim removes records.',
   },
   compactAfterMs: {
     kind: 'number',
-    level: 3,
     default: 0,
     min: 0,
     max: UNBOUNDED,
@@ -57,7 +48,6 @@ export const TOPIC_SETTINGS = {
   },
   compactWithinMs: {
     kind: 'number',
-    level: 3,
     default: 24 * HOUR_MS,
     min: 1_000,
     max: UNBOUNDED,
@@ -66,7 +56,6 @@ export const TOPIC_SETTINGS = {
   },
   tombstoneMs: {
     kind: 'number',
-    level: 3,
     default: 24 * HOUR_MS,
     min: 1_000,
     max: UNBOUNDED,
@@ -74,24 +63,20 @@ export const TOPIC_SETTINGS = {
   },
   onFull: {
     kind: 'word',
-    level: 1,
     default: 'trim',
     words: ['trim', 'reject'],
     doc: 'Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.',
   },
   recordBytesMax: {
     kind: 'number',
-    level: 1,
     default: MIB,
     min: 1,
     max: 8 * MIB,
-    formerMax: { value: MIB, raisedAtLevel: 3 },
     doc: 'The largest record: key, value and headers together. Only Kafka’s port takes more than 1 MiB.',
   },
   // A delay shorter than one heartbeat cannot be measured.
   maxLagMs: {
     kind: 'number',
-    level: 1,
     default: 10_000,
     min: 100,
     max: HOUR_MS,
@@ -99,7 +84,6 @@ export const TOPIC_SETTINGS = {
   },
   maxLagSlots: {
     kind: 'number',
-    level: 1,
     default: 1_000,
     min: 1,
     max: 1_000_000,
@@ -107,7 +91,6 @@ export const TOPIC_SETTINGS = {
   },
   minInSync: {
     kind: 'number',
-    level: 1,
     default: null,
     min: 1,
     max: 7,
@@ -117,7 +100,6 @@ export const TOPIC_SETTINGS = {
   // Replicas detect duplicates from their log alone. The window is not in that log, so a change would reach them at different slots.
   dedupWindowMs: {
     kind: 'number',
-    level: 1,
     default: 600_000,
     min: 1_000,
     max: 7 * 24 * HOUR_MS,
@@ -126,7 +108,6 @@ export const TOPIC_SETTINGS = {
   },
   dedupWindowCount: {
     kind: 'number',
-    level: 1,
     default: 100_000,
     min: 1,
     max: 500_000,
@@ -135,7 +116,6 @@ export const TOPIC_SETTINGS = {
   },
   // A change would move keys to other partitions, which breaks their order and the detection of retries.
   partitioner: {
-    level: 2,
     kind: 'word',
     default: 'crc32',
     words: ['crc32', 'murmur2'],
@@ -144,14 +124,12 @@ export const TOPIC_SETTINGS = {
   },
   keyIndex: {
     kind: 'flag',
-    level: 3,
     default: false,
     doc: 'Indexes the keys, for their latest values and for conditional writes. The number of partitions is then fixed. A compacted topic has the index too, unless keyPlacement is `free`.',
   },
   // Kafka's clients choose the partitions themselves, each in its own way.
   keyPlacement: {
     kind: 'word',
-    level: 3,
     default: 'checked',
     words: ['checked', 'free'],
     doc: 'With `free`, a compacted topic accepts any key in any partition, and so has no key index.',
@@ -159,7 +137,6 @@ export const TOPIC_SETTINGS = {
   // src/api/kafka/admin reads and writes it. Like every setting it is a single value, so that `===` compares it.
   kafkaSettings: {
     kind: 'text',
-    level: 3,
     default: null,
     pattern: /^[ -~]{1,4096}$/,
     nullMeans: 'none',
@@ -167,19 +144,17 @@ export const TOPIC_SETTINGS = {
   },
   transactions: {
     kind: 'flag',
-    level: 3,
     default: true,
     doc: 'Whether transactions may write to the topic. An open one delays all readers of its partitions.',
   },
   origin: {
     kind: 'text',
-    level: 3,
     default: null,
     pattern: /^[ -~]{1,200}$/,
     nullMeans: 'none',
     doc: 'What the topic is being restored from. Until it is cleared, the topic takes only copies, and applies neither retention nor compaction. Only a new topic can get one.',
   },
-  closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
+  closed: { kind: 'flag', default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 
 export type TopicConfig = ConfigOf<typeof TOPIC_SETTINGS>

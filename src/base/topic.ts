@@ -76,8 +76,8 @@ export interface BrokerInfo {
   readonly internalPort: number
   readonly failureDomain: string
   readonly version: string
-  /** The feature levels that it supports. Absent if it registered before levels existed, which means level 1. */
-  readonly levels?: LevelRange | undefined
+  /** The feature levels that it supports. */
+  readonly levels: LevelRange
   /** The broker's new store, which is waiting for the votes of the registered one. */
   readonly pendingStore?: string | undefined
 }

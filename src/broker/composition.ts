@@ -193,14 +193,15 @@ export class Composition {
     const partitions = recovered.filter(({ group }) => group !== start.group)
     // A replay needs only settings that never change, so metadata that is not chosen yet will do.
     let held: Metadata | undefined
-    const topicOf = (group: GroupId) => (held ??= heldMetadata(start)).partition(group)?.topic
+    const heldNow = () => (held ??= heldMetadata(start, this.node.metadata.supportedLevels))
+    const topicOf = (group: GroupId) => heldNow().partition(group)?.topic
     await hosting.load(partitions, topicOf, () => this.#isStopped)
     if (this.#isStopped) return
     await voteEligibility.begin()
     const { askHello } = this.#options.bootstrapCalls
     // Lost brokers that return together would be a majority of their old groups, so they must ask before they vote.
     if (recovered.some(({ group }) => group === start.group)) {
-      const peers = peerAddresses((held ??= heldMetadata(start)), config)
+      const peers = peerAddresses(heldNow(), config)
       if (await isGivenUp(node.self.store, peers, askHello)) return voteEligibility.onGivenUp()
     }
     // A sole voter needs no other broker to accept writes, so it checks its seeds first.

@@ -77,7 +77,7 @@ function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
 function audit(route: Route): MiddlewareHandler<Env> {
   return async ({ env }, next) => {
     for (const [name, value] of env.query) env.changes?.set(name, value)
-    // Only PUT introduces a name. Whatever has such a name from an earlier version can still be deleted.
+    // Only PUT introduces a name.
     if (route.method === 'put') checkRecordable(env.params)
     await next()
     auditSuccess(env)

@@ -10,7 +10,6 @@ import { LAYOUTS } from './wire/generated/layouts.ts'
 
 export type KafkaSettings = Partial<KafkaOptions> & Pick<KafkaOptions, 'address' | 'log'>
 
-const KAFKA_LEVEL = 3
 /** Any caller can cause these lines. */
 const WARNING_PAUSE_MS = 10_000
 const BROKER_CHECK_MS = 1_000
@@ -65,16 +64,8 @@ export class KafkaGateway {
 
   /** The protocol cannot say that a broker is not ready. A client that is disconnected tries another one. */
   #accept(socket: Socket): void {
-    const { cluster } = this.#parts.service.ports
-    const level = cluster.featureLevel()
-    if (level === undefined || level < KAFKA_LEVEL) {
-      if (cluster.health().ready)
-        this.#warn(
-          {},
-          `Kafka clients need feature level ${KAFKA_LEVEL}. Start all brokers, and finish the upgrade.`,
-        )
-      return void socket.destroy()
-    }
+    const isStarting = this.#parts.service.ports.cluster.featureLevel() === undefined
+    if (isStarting) return void socket.destroy()
     const connection = new KafkaConnection(socket, this.#listener.placeOf(socket), this.#parts)
     this.#connections.add(connection)
     socket.once('close', () => this.#connections.delete(connection))

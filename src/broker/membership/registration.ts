@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { requireLevel, SynodError } from '../../base/errors.ts'
+import { SynodError } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { PeerAddress } from '../../replication/transport/transport.ts'
@@ -101,13 +101,11 @@ export class Registration {
     await controller.register(info, isUnheard)
   }
 
-  /** A new cluster reaches the level for this only after all founders have registered, and an old one after its upgrade. */
   async #advertiseKafka(): Promise<void> {
     const { self, metadata, controller, clock, kafkaAddress, isStopped } = this.#options
     const address = kafkaAddress()
     while (!isStopped() && !isDeepStrictEqual(metadata.broker(self.broker)?.kafka, address))
       try {
-        requireLevel(metadata.level, 3, 'The Kafka port')
         await controller.change({ kind: 'advertiseKafka', broker: self.broker, ...(address && { address }) })
         return
       } catch (error) {

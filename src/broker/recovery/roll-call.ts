@@ -1,3 +1,4 @@
+import type { LevelRange } from '../../base/feature-level.ts'
 import type { BrokerConfig } from '../config/config.ts'
 import { Metadata } from '../../services/metadata/machine/metadata.ts'
 import { SynodError } from '../../base/errors.ts'
@@ -88,8 +89,8 @@ export function isGivenUp(
 }
 
 /** Replays the stored log, including entries that may not be chosen, up to its end or first damaged entry. */
-export function heldMetadata({ rows, applied, recovered }: StoredGroup): Metadata {
-  const metadata = new Metadata()
+export function heldMetadata({ rows, applied, recovered }: StoredGroup, levels: LevelRange): Metadata {
+  const metadata = new Metadata(levels)
   metadata.restore(rows, applied)
   for (const [index, entry] of recovered.tail.entries()) {
     if (entry.slot !== applied.slot + index + 1) break

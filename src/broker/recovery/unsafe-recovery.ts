@@ -187,7 +187,7 @@ class UnsafeRecovery {
     const shared = { requestId: node.newId(), groupCount: rescues.length, note: noteOf(plan, by) }
     const record = ({ broker, store }: ReplicaId, part: readonly Rescue[], isLast = false) => {
       const recovered = part.map(({ group, configuration }) => ({ group, configuration }))
-      const command = { ...shared, broker, store, groups: recovered, isLast, keepsFactor: true } as const
+      const command = { ...shared, broker, store, groups: recovered, isLast } as const
       return this.#retry(() => controller.change({ kind: 'recoverUnsafely', ...command, atMs: time.nowMs() }))
     }
     const recover = async (some: readonly Rescue[]) => {
@@ -240,7 +240,7 @@ class UnsafeRecovery {
     const requestId = node.newId()
     const spec = { kind: 'remove-broker', broker, isForced: true } as const
     try {
-      await this.#retry(() => controller.change({ kind: 'startOperation', requestId, wish: spec }))
+      await this.#retry(() => controller.change({ kind: 'startOperation', requestId, spec }))
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       // The partitions work. The broker may be leaving already, or may have returned with a new store.

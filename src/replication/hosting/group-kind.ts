@@ -23,8 +23,8 @@ export interface GroupKind<Group extends HostedGroup = HostedGroup> {
 /** A topic whose partitions run another state machine than that of records. */
 export interface InternalTopic extends GroupKind {
   readonly name: `${typeof RESERVED_TOPIC_PREFIX}${string}`
-  /** The topic is not created below this level, because older brokers could not host it. */
-  readonly level: FeatureLevel
+  /** The topic is not created below this level, because older brokers could not host it. The default is the first level. */
+  readonly level?: FeatureLevel
   readonly partitions: number
 }
 

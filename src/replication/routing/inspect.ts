@@ -3,7 +3,6 @@ import type { Clock } from '../../base/time/clock.ts'
 import { groupId, type BrokerId, type GroupId } from '../../base/ids.ts'
 import type { PaxosState } from '../../base/status.ts'
 import { formatBallot } from '../../consensus/paxos/ballot.ts'
-import type { LogStore } from '../storage/log-store.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { jsonCodec, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
@@ -14,10 +13,6 @@ export interface PaxosGroupState extends PaxosState {
   readonly configuration: number
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
-  /** Only a broker of an older version reads these three, for the description of a topic. */
-  readonly logStart: number
-  readonly sizeBytes: number
-  readonly isPartial: boolean
 }
 
 const STATE_TIMEOUT_MS = 1_000
@@ -27,7 +22,6 @@ const GROUPS_MAX = 1_000
 interface InspectorOptions {
   readonly registry: Registry
   readonly router: Router
-  readonly store: Pick<LogStore, 'groupBytes'>
   readonly clock: Clock
 }
 
@@ -51,7 +45,7 @@ export class Inspector {
 
   /** The state of the local replica, if there is one. */
   #here(group: GroupId): PaxosGroupState | undefined {
-    const { registry, router, store, clock } = this.#options
+    const { registry, router, clock } = this.#options
     const replica = registry.replica(group)
     if (replica === undefined) return undefined
     const { paxos } = replica
@@ -68,10 +62,7 @@ export class Inspector {
       accepted: formatBallot(paxos.acceptedBallot),
       acceptedSlot: paxos.lastSlot,
       chosen: paxos.commit,
-      logStart: partition?.logStart ?? 0,
-      sizeBytes: store.groupBytes(group),
       highWatermark: partition?.highWatermark ?? 0,
-      isPartial: partition?.isCurrent === false,
       // Only the leader knows which replicas are in sync. A follower may be missing entries without noticing.
       replicas: paxos
         .progress(clock.moment())

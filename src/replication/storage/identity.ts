@@ -1,5 +1,6 @@
 import { asBuffer } from '../../base/codec/bytes.ts'
 import { remainingBytes } from '../../base/codec/layout.ts'
+import { IncompatibleVersionError } from '../../base/feature-level.ts'
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../base/ids.ts'
 import type { KeyValue } from './key-value.ts'
 import { IDENTITY_KEY, tagRange, sealed } from './keys.ts'
@@ -15,7 +16,8 @@ export interface IdentityOptions {
   readonly onWarning?: (sentence: string) => void
 }
 
-const STORE_FORMAT = 1
+/** Format 1 was never released. */
+const STORE_FORMAT = 2
 const [encodeValue, readValue] = sealed(remainingBytes)
 
 /** A second copy of the identity, outside the journal. It distinguishes a lost journal from a new folder. */
@@ -55,11 +57,7 @@ export async function openIdentity(
   }
   const identity = decodeIdentity(stored)
   if (identity === undefined) throw new DamagedStoreError('The identity in the journal is damaged.')
-  if (identity.format !== STORE_FORMAT) {
-    throw new DataFolderError(
-      `The store has format ${identity.format}; this Synod reads format ${STORE_FORMAT}.`,
-    )
-  }
+  if (identity.format !== STORE_FORMAT) throw otherFormat(identity.format)
   if (identity.brokerId !== options.brokerId) {
     throw new DataFolderError(
       `The store belongs to broker ${identity.brokerId}, not to broker ${options.brokerId}.`,
@@ -73,6 +71,19 @@ export async function openIdentity(
   if (!isBehind)
     options.onWarning?.('store.json was missing or damaged, and has been restored from the journal.')
   return identity
+}
+
+function otherFormat(format: number): IncompatibleVersionError {
+  const [writer, remedy] =
+    format < STORE_FORMAT
+      ? [
+          'A development version',
+          'Start with an empty folder, or export the topics with the version that wrote it.',
+        ]
+      : ['A newer version', 'Start that version.']
+  return new IncompatibleVersionError(
+    `${writer} of Synod wrote this data folder in format ${format}, but this version reads only format ${STORE_FORMAT}. The folder is intact. ${remedy}`,
+  )
 }
 
 /** When the two copies disagree, the journal may be the wrong one. The note of the last start breaks the tie. */

@@ -183,7 +183,7 @@ export class Authenticator {
       'unauthenticated',
       'The user name and the password do not belong to a key of this cluster.',
       {
-        hint: 'The password is the key, and the user name is its id: the 12 characters after synod_key_. A key from before feature level 3 needs PLAIN.',
+        hint: 'The password is the key, and the user name is its id: the 12 characters after synod_key_.',
       },
     )
   }

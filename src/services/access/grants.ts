@@ -50,11 +50,6 @@ export function isKeyGrant(grant: Grant): boolean {
   return grant.includes('/')
 }
 
-/** Whether it names a group that no topic could be named like. */
-export function isEncodedGroupGrant(grant: Grant): boolean {
-  return /^join:(?:.*[%~]|[\w.-]{250})/.test(grant)
-}
-
 export function partsOfGrant(grant: Grant): { right: Right; name?: string; keys?: KeyPattern } {
   const [right, name, keys] = grant.split(/[:/]/)
   return { right: right as Right, ...(name !== undefined && { name }), ...(keys !== undefined && { keys }) }

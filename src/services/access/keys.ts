@@ -28,7 +28,7 @@ export interface Key extends KeySpec {
   readonly id: string
   /** See `hashKey`. Empty for the anonymous entry. */
   readonly hash: string
-  /** Absent if the key was created below feature level 3. */
+  /** Absent if the key has no secret, like `anonymous`. */
   readonly scram?: ScramVerifiers | undefined
   readonly createdAtMs: number
   /** Incremented by every change. Used as the ETag. */

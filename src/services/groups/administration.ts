@@ -1,5 +1,4 @@
-import { configError, groupConfigDiffers, hasCode, requireLevel } from '../../base/errors.ts'
-import { TOPIC_NAME } from '../../base/topic.ts'
+import { configError, groupConfigDiffers, hasCode } from '../../base/errors.ts'
 import type {
   AlteredGroup,
   ConsumerGroups,
@@ -8,18 +7,10 @@ import type {
   GroupRef,
   RecordQuery,
 } from './port/groups.ts'
-import {
-  defaultGroupConfig,
-  groupConfigProblem,
-  groupDifferences,
-  groupSettings,
-  GROUP_RULES_LEVEL,
-  requireSettingsAt,
-} from './port/settings.ts'
+import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
-import { COPY_LEVEL, requireRestoring } from '../log/port/copy.ts'
-import { SELECTION_LEVEL } from '../log/port/selection.ts'
-import { groupNotFound, overloaded, requireVerdict } from './coordinator/errors.ts'
+import { requireRestoring } from '../log/port/copy.ts'
+import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
 import { describeGroup } from './coordinator/reports/status.ts'
@@ -131,7 +122,6 @@ export class Administration {
   }
 
   async copyOf(ref: GroupRef): Promise<GroupCopy> {
-    requireLevel(this.#host.metadata.level, COPY_LEVEL, 'A copy of a group')
     return this.#shards.call(ref, this.#calls.copy, groupKey(ref))
   }
 
@@ -169,8 +159,8 @@ export class Administration {
     )
   }
 
-  async describe(ref: GroupRef) {
-    return requireVerdict(await this.#shards.call(ref, this.#calls.describe, groupKey(ref)))
+  describe(ref: GroupRef) {
+    return this.#shards.call(ref, this.#calls.describe, groupKey(ref))
   }
 
   lagSamples(ref: GroupRef) {
@@ -179,7 +169,6 @@ export class Administration {
 
   /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */
   async alter(ref: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup> {
-    requireSettingsAt(this.#host.metadata.level, change.config ?? {})
     await this.#host.ends.check(ref.topic, change.seek ?? [])
     await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)
     for (let attempt = 0; attempt < ALTER_ATTEMPTS_MAX; attempt++) {
@@ -209,7 +198,6 @@ export class Administration {
 
   async act(ref: GroupRef, action: RecordAction, records: ActRequest['records']): Promise<number> {
     const { id } = await this.#mustFind(ref)
-    requireLevel(this.#host.metadata.level, GROUP_RULES_LEVEL, 'An action on records')
     const request = { key: groupKey({ ...ref, id }), request: this.#host.newId(), action, records }
     return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
@@ -224,11 +212,6 @@ export class Administration {
     await this.#host.ends.check(ref.topic, starts)
     await this.#checkCycle(ref.topic, config.deadLetterTopic)
     await this.#createShards()
-    requireSettingsAt(this.#host.metadata.level, config)
-    if (!TOPIC_NAME.test(ref.name))
-      requireLevel(this.#host.metadata.level, GROUP_RULES_LEVEL, 'A group whose name is not that of a topic')
-    if (selection !== undefined)
-      requireLevel(this.#host.metadata.level, SELECTION_LEVEL, 'A group with a selection')
     const { topicId, name, partitions } = groupKey(ref)
     const request = this.#host.newId()
     try {

@@ -2,7 +2,7 @@ import type { Traffic } from '../../base/observability/traffic.ts'
 import { hasCode, ignoreExpected, isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
-import { GROUP_LIMITS, termsOf } from './port/settings.ts'
+import { GROUP_LIMITS } from './port/settings.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import {
@@ -200,7 +200,7 @@ export class Deliveries {
       (await this.#releaseRest(ref, { ...base, runs: lease.runs }, content))
     if (failure !== undefined && records.length === 0) throw failure
     if (isReleased && records.length === 0 && content.gaps.length > 0) return 'vanished'
-    const terms = lease.terms ?? termsOf(group)
+    const { terms } = lease
     // The two brokers' clocks can drift apart during a long wait.
     const leaseMs = Math.min(terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
     if (records.length === 0 || leaseMs <= 0) return undefined

@@ -3,9 +3,7 @@ import { GROUP_LIMITS } from './port/settings.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
 import { overloaded } from './coordinator/errors.ts'
 import type { CreateCommand, Results } from './machine/commands.ts'
-import { formerShardIndex, shardIndex } from './placement.ts'
-import { KAFKA_GROUPS_LEVEL } from './port/kafka.ts'
-import type { ShardRouter } from './shard-router.ts'
+import { shardIndex, type ShardRouter } from './shard-router.ts'
 
 const ROUND_CREATES_MAX = 256
 const QUEUED_PER_TOPIC_MAX = 10_000
@@ -35,25 +33,16 @@ export class GroupCreator {
         'read-only',
         ({ leadership }, topicId: string) => leadership.machine.groups(topicId).length,
       ),
-      create: shards.define('groups.create', 'idempotent', async ({ leadership }, command: CreateCommand) => {
-        const all = await shards.all()
-        const isStray = all[shardIndex(command.name, all.length)]!.group !== leadership.shardId
-        // Brokers that have already looked for the groups of level 2 would never find this one.
-        if (isStray && leadership.machine.level >= KAFKA_GROUPS_LEVEL)
-          throw overloaded('The group was not created, because the feature level of the cluster is rising.')
-        return leadership.submit(command)
-      }),
+      create: shards.define('groups.create', 'idempotent', ({ leadership }, command: CreateCommand) =>
+        leadership.submit(command),
+      ),
     }
   }
 
   /** The shards must exist. At the limit, even the name of an existing group gets 'too-many-groups'. */
   async create(command: CreateCommand): Promise<Results['create']> {
     const all = await this.#shards.all()
-    return this.#shards.limited(
-      all[formerShardIndex(command.topicId, '', all.length)]!,
-      this.#calls.admit,
-      command,
-    )
+    return this.#shards.limited(all[shardIndex(command.topicId, all.length)]!, this.#calls.admit, command)
   }
 
   async #admit(command: CreateCommand): Promise<Results['create']> {
@@ -81,10 +70,7 @@ export class GroupCreator {
       const creating = queue
         .splice(0, Math.min(room, ROUND_CREATES_MAX))
         .map(({ command, resolve, reject }) =>
-          shards
-            .place(topicId, command.name, all)
-            .then((shard) => shards.atShard(shard, create, command))
-            .then(resolve, reject),
+          shards.atShard(all[shardIndex(command.name, all.length)]!, create, command).then(resolve, reject),
         )
       await Promise.all(creating)
     }

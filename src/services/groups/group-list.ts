@@ -3,7 +3,6 @@ import { isTransient } from '../../base/errors.ts'
 import type { GroupQuery } from './port/groups.ts'
 import { GROUP_STATE_NAMES, type GroupPage, type GroupSummary, type GroupTotals } from './port/status.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
-import { requireVerdict } from './coordinator/errors.ts'
 import type { ShardLeadership } from './coordinator/leadership.ts'
 import { summarizeGroups } from './coordinator/reports/status.ts'
 import type { ShardRouter } from './shard-router.ts'
@@ -64,7 +63,7 @@ export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise
       const ids = byShard[index]!.filter((group) => onPage.has(group)).map(({ id }) => id)
       return ids.length === 0 ? [] : shards.limited(shard, summaries, ids).catch(skip)
     })
-    const groups = (await Promise.all(measuring)).flat().map(requireVerdict).sort(byName)
+    const groups = (await Promise.all(measuring)).flat().sort(byName)
     const isIncomplete = failures > 0
     if (groups.length === page.length) return { groups, isIncomplete }
     // Groups have disappeared between the two steps. The caller would take a short page for the last one.

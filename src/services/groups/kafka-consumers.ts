@@ -30,7 +30,6 @@ export function kafkaConsumerCalls(shards: ShardRouter, groups: KafkaGroupCalls)
   return {
     lookUp: (ref, member) => groups.call(ref, lookUp, { name: ref.name, member }),
     async heartbeat(ref, fields, subscribed) {
-      await groups.requirePlaced(ref.name, subscribed)
       const joined = fields.protocol === 'share' ? [] : subscribed
       const topics = joined.map(({ id, partitions }) => ({ topicId: id, partitions: partitions.length }))
       return groups.call(ref, beat, { ...fields, kind: 'consumerBeat', name: ref.name, topics })

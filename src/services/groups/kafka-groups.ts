@@ -1,4 +1,4 @@
-import { hasCode, isTransient, requireLevel, SynodError } from '../../base/errors.ts'
+import { hasCode, isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Call } from '../../replication/routing/call.ts'
@@ -7,10 +7,8 @@ import type { Pending } from './coordinator/kafka/classic-requests.ts'
 import { describeKafkaGroup, listKafkaGroups, readKafkaOffsets } from './coordinator/kafka/reports.ts'
 import type { CoordinatorHost } from './coordinator/leadership.ts'
 import type { KafkaCommand, KafkaResults } from './machine/kafka/commands.ts'
-import { shardIndex } from './placement.ts'
 import {
   isKafkaRejection,
-  KAFKA_GROUPS_LEVEL,
   type ClassicJoin,
   type ClassicSync,
   type ClassicWait,
@@ -21,7 +19,7 @@ import {
   type KafkaGroupSummary,
   type KafkaMemberId,
 } from './port/kafka.ts'
-import type { ShardRouter } from './shard-router.ts'
+import { shardIndex, type ShardRouter } from './shard-router.ts'
 
 /** A waiting request asks again after this share of the time that it has waited, within these bounds. */
 const POLL = { share: 1 / 8, minMs: 10, maxMs: 500 }
@@ -81,10 +79,6 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   async commit(ref: KafkaGroupRef, { topics, ...commit }: KafkaCommit) {
-    await this.requirePlaced(
-      ref.name,
-      topics.map(({ topic }) => topic),
-    )
     const stored = topics.map(({ topic: { id, partitions }, offsets }) => ({
       topicId: id,
       partitions: partitions.length,
@@ -94,7 +88,6 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   async offsets(ref: KafkaGroupRef, topics: readonly Topic[] | undefined) {
-    await this.requirePlaced(ref.name, topics ?? [])
     return this.call(ref, this.#calls.offsets, { name: ref.name, topicIds: topics?.map(({ id }) => id) })
   }
 
@@ -141,8 +134,7 @@ export class KafkaGroupCalls implements KafkaGroups {
 
   /** Creates the shards if there are none. */
   async shardOf(name: string): Promise<PartitionPlacement> {
-    const { shards, host, createShards } = this.#parts
-    requireLevel(host.metadata.level, KAFKA_GROUPS_LEVEL, 'A Kafka group')
+    const { shards, createShards } = this.#parts
     let all = await shards.writable()
     if (all.length === 0) all = await createShards().then(() => shards.all())
     return all[shardIndex(name, all.length)]!
@@ -155,18 +147,6 @@ export class KafkaGroupCalls implements KafkaGroups {
 
   async submit<Own extends KafkaCommand>(ref: KafkaGroupRef, command: Own) {
     return (await this.call(ref, this.#calls.submit, command)) as KafkaResults[Own['kind']]
-  }
-
-  /** Error: 'group-config-differs' if one of the topics has the group in another shard than that of its name. */
-  async requirePlaced(name: string, topics: readonly Topic[]): Promise<void> {
-    const { group } = await this.shardOf(name)
-    for (const topic of topics) {
-      if ((await this.#parts.shards.shardOf({ topic, name })).group === group) continue
-      const detail = `Group '${name}' of topic '${topic.name}' is older than feature level 3, so a Kafka consumer cannot use it.`
-      throw new SynodError('group-config-differs', detail, {
-        hint: 'Give the consumer another group.id, or delete the group and create it again at its present positions.',
-      })
-    }
   }
 
   /** A long call for each waiting member would use up the links between brokers, and would have to survive a failover. */

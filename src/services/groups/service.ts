@@ -20,8 +20,6 @@ import { KafkaGroupCalls } from './kafka-groups.ts'
 import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { describeGroupMetrics } from './metrics.ts'
-import { PLACED_BY_NAME } from './placement.ts'
-import { KAFKA_GROUPS_LEVEL } from './port/kafka.ts'
 import { ShardRouter, unconfirmed } from './shard-router.ts'
 import { transactionAcks } from './transaction-acks.ts'
 
@@ -57,8 +55,7 @@ export function groupsService(node: Node<Metadata>, { config, requireWritable }:
     const coordinators = new Coordinators(shardTopic, node.registry, host)
     const shards = new ShardRouter({ ...node, shardTopic, topics, coordinators, requireWritable })
     const createShards = sharedRun(async () => {
-      const settings = metadata.level >= KAFKA_GROUPS_LEVEL ? PLACED_BY_NAME : {}
-      await directory.internal(shardTopic, settings).catch((error: unknown) => {
+      await directory.internal(shardTopic).catch((error: unknown) => {
         throw hasCode(error, 'outcome-unknown') ? unconfirmed(error) : error
       })
     })

@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { hasCode, SynodError } from '../../base/errors.ts'
 import { topicDeleted } from '../../replication/errors.ts'
 import type { Placements } from '../../replication/hosting/group-kind.ts'
@@ -7,7 +8,6 @@ import type { Clock } from '../../base/time/clock.ts'
 import type { Pool } from '../../base/pools/pool.ts'
 import { WorkQueue } from '../../base/pools/work-queue.ts'
 import type { GroupRef } from './port/groups.ts'
-import { KAFKA_GROUPS_LEVEL } from './port/kafka.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { PartitionPlacement } from '../../base/topic.ts'
@@ -17,7 +17,6 @@ import type { Coordinators } from './coordinator/coordinators.ts'
 import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
-import { formerShardIndex, FormerPlaces, isPlacedByName, shardIndex, strayGroups } from './placement.ts'
 
 /** For all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
 const CALLS_MAX = 4_096
@@ -27,7 +26,7 @@ const QUEUED_MS_MAX = 5_000
 
 interface Parts {
   readonly router: Router
-  readonly metadata: Placements & { readonly level: number }
+  readonly metadata: Placements
   readonly clock: Clock
   readonly shardTopic: ShardTopic
   readonly topics: ConsumedTopics
@@ -40,17 +39,8 @@ export class ShardRouter {
   readonly #parts: Parts
   readonly #limits = new Map<GroupId, WorkQueue>()
 
-  readonly #formerPlaces: FormerPlaces
-
   constructor(parts: Parts) {
     this.#parts = parts
-    const strays = this.define('groups.strays', 'read-only', ({ leadership }, shard: [number, number]) =>
-      strayGroups(leadership, ...shard),
-    )
-    this.#formerPlaces = new FormerPlaces(async (index) => {
-      const all = await this.all()
-      return this.atShard(all[index]!, strays, [index, all.length])
-    })
   }
 
   /** Requests and replies are plain JSON, so undefined fields are missing after a hop. */
@@ -88,25 +78,7 @@ export class ShardRouter {
     if (this.#parts.metadata.groupStatus(topic.partitions[0]!.group) === 'deleted')
       throw topicDeleted(topic.name)
     if (shards.length === 0) throw groupNotFound(groupKey(ref), false)
-    if (this.#isPlacedByName()) return shards[shardIndex(ref.name, shards.length)]!
-    return this.place(topic.id, ref.name, shards)
-  }
-
-  /** The shard that has the group, or in which it would be created. */
-  async place(
-    topicId: string,
-    name: string,
-    all: readonly PartitionPlacement[],
-  ): Promise<PartitionPlacement> {
-    const [index, former] = [shardIndex(name, all.length), formerShardIndex(topicId, name, all.length)]
-    if (index === former || this.#isPlacedByName()) return all[index]!
-    const isFormer =
-      this.#parts.metadata.level < KAFKA_GROUPS_LEVEL || (await this.#formerPlaces.has(former, topicId, name))
-    return all[isFormer ? former : index]!
-  }
-
-  #isPlacedByName(): boolean {
-    return isPlacedByName(this.#parts.topics.known(this.#parts.shardTopic.name)!)
+    return shards[shardIndex(ref.name, shards.length)]!
   }
 
   async call<Request, Reply>(ref: GroupRef, call: Call<Request, Reply>, request: Request): Promise<Reply> {
@@ -169,4 +141,9 @@ export function unconfirmed(cause: SynodError): SynodError {
 
 export function groupKey({ topic, name, id }: GroupRef): GroupKey {
   return { topic: topic.name, topicId: topic.id, partitions: topic.partitions.length, name, id }
+}
+
+/** The shard that keeps the groups of this name. The result must never change, because groups would get lost. */
+export function shardIndex(name: string, shardCount: number): number {
+  return crc32(name) % shardCount
 }

@@ -17,18 +17,15 @@ export const ASK_TIMEOUT_MS = 1_000
 const CACHE_MS_PER_REPLICA = 0.2
 const CACHE_MS_MAX = 5_000
 
-/**
- * What a broker reports about one replica. It is a tuple because there are thousands. A broker of an older version sends and
- * reads only the first three elements, so add new ones at the end.
- */
+/** What a broker reports about one replica. It is a tuple because there are thousands. */
 export type ReplicaRow = readonly [
   group: GroupId,
   /** This list and the next two are empty unless the replica leads. */
   voters: readonly BrokerId[],
   inSync: readonly BrokerId[],
-  lagging?: readonly BrokerId[],
-  ballotConfig?: number,
-  ballotRound?: number,
+  lagging: readonly BrokerId[],
+  ballotConfig: number,
+  ballotRound: number,
   figures?: FiguresRow,
 ]
 
@@ -39,7 +36,7 @@ type FiguresRow = readonly [
   recordsPerSecond: number,
   recentRecords: number,
   completeFromMs: number,
-  hasGaps?: boolean,
+  hasGaps: boolean,
 ]
 
 /** A replica's statement that it leads. */
@@ -73,7 +70,7 @@ export class ClusterView {
     this.#presumedLeader = presumedLeader
     for (const [broker, rows] of reports) {
       if (rows === undefined) this.#silent.add(broker)
-      for (const [group, voters, inSync, lagging = [], config = 0, round = 0, figures] of rows ?? []) {
+      for (const [group, voters, inSync, lagging, config, round, figures] of rows ?? []) {
         this.rowCount++
         if (voters.length > 0) append(this.#claims, group, { broker, voters, inSync, lagging, config, round })
         if (figures !== undefined) append(this.#figures, group, parseFigures(broker, figures))
@@ -122,9 +119,9 @@ function append<Value>(lists: Map<GroupId, Value[]>, group: GroupId, value: Valu
 }
 
 function parseFigures(broker: BrokerId, row: FiguresRow) {
-  const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs] = row
+  const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs, hasGaps] = row
   const rates = { recordsPerSecond, recentRecords, completeFromMs }
-  return { broker, logStart, highWatermark, sizeBytes, hasGaps: row[6] === true, ...rates }
+  return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...rates }
 }
 
 /** Undefined asks for the leaders, including that of the metadata, without their figures. */
@@ -148,8 +145,7 @@ export class Survey {
     this.#node = node
     this.throttle = new Throttle(node.clock)
     this.#call = node.router.calls.define({
-      // Older brokers ignore the scope, and always list their leaders. Stop checks work across versions because of that.
-      name: 'led-groups',
+      name: 'replicas',
       request: jsonCodec(scopeSchema),
       reply: jsonCodec(),
       effect: () => 'read-only',

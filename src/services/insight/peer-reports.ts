@@ -22,8 +22,7 @@ export type ReportPosition = z.infer<typeof positionSchema>
 export interface PeerReport {
   readonly position: ReportPosition
   readonly changes: readonly KeyedChange[]
-  /** A broker of an older version reports its leaders in another form, which is not read. */
-  readonly leaders?: readonly ReplicaRow[] | undefined
+  readonly leaders: readonly ReplicaRow[]
 }
 
 const changeSchema = z.object({
@@ -34,9 +33,7 @@ const changeSchema = z.object({
 const reportSchema = z.object({
   position: positionSchema,
   changes: z.array(z.custom<KeyedChange>((keyed) => changeSchema.safeParse(keyed).success)),
-  leaders: z
-    .array(z.custom<ReplicaRow>((row) => Array.isArray(row) && row.slice(1, 4).every(Array.isArray)))
-    .optional(),
+  leaders: z.array(z.custom<ReplicaRow>((row) => Array.isArray(row) && row.slice(1, 4).every(Array.isArray))),
 })
 
 interface Options {

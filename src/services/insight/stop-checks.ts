@@ -9,8 +9,7 @@ const EXAMPLES_MAX = 10
 
 /**
  * Tells whether writes would continue without a broker and the other processes of its machine. The view must be new.
- * If several replicas claim to lead a group,
- * the worst answer counts: a broker of an older version reports no ballot, and a wrong "safe" would stop writes.
+ * If several replicas claim to lead a group, the worst answer counts, because a wrong "safe" would stop writes.
  */
 export function judgeStop(
   broker: BrokerId,

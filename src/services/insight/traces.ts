@@ -92,7 +92,7 @@ export class Traces {
     })
   }
 
-  /** A broker that does not respond, or runs an older version, contributes nothing. */
+  /** A broker that does not respond contributes nothing. */
   async #poll(group: GroupId, collector: Collector): Promise<void> {
     const { router, clock } = this.#node
     const ask = async (broker: BrokerId) => {

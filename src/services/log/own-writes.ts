@@ -60,8 +60,8 @@ export class OwnWritesLog {
     known.stableEnd = Math.max(known.stableEnd, end)
   }
 
-  async trim(topic: Topic, partition: number, beforeOffset: number, isExact = false): Promise<number> {
-    const logStart = await this.#log.trim(topic, partition, beforeOffset, isExact)
+  async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    const logStart = await this.#log.trim(topic, partition, beforeOffset)
     const known = this.#known(groupOf(topic, partition))
     known.start = Math.max(known.start, logStart)
     return logStart

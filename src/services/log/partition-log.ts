@@ -215,15 +215,14 @@ export class PartitionLog implements Log {
   }
 
   /** Removes the records below `beforeOffset`, and resolves with the new start of the log. See `Partition.trim`. */
-  trim(topic: Topic, partition: number, beforeOffset: number, isExact = false): Promise<number> {
-    const call = isExact ? this.#calls.trimExactly : this.#calls.trim
-    return this.atLeader(topic, partition, call, beforeOffset, this.#produceTimeoutMs)
+  trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    return this.atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
   }
 
   /**
    * Asks the leader to erase keys, and returns undefined while it works on that: call it again, also because a new leader starts over.
    * The result has a slot. A replica holds none of the erased records, and none that were trimmed before, once its log begins after that
-   * slot, which happens by itself. It needs feature level 3.
+   * slot, which happens by itself.
    */
   async erase(topic: Topic, partition: number, erasure: Erasure): Promise<Erased | undefined> {
     return (await this.atLeader(topic, partition, this.#calls.erase, erasure, READ_TIMEOUT_MS)) ?? undefined

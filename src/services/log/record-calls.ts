@@ -55,15 +55,14 @@ const APPEND: Codec<Append> = {
   },
 }
 
-/** Brokers of commit e0c1003c omit the last four. They have no gaps and no transactions, and cannot scan. */
 type ReadHead = [
   logStart: number,
   highWatermark: number,
   batches: [baseOffset: number, size: number, place: LogPlace][],
-  isPartial?: boolean,
-  nextOffset?: number,
-  scanned?: Scanned | null,
-  logEnd?: number | null,
+  isPartial: boolean,
+  nextOffset: number,
+  scanned: Scanned | null,
+  logEnd: number | null,
 ]
 
 const READ_RESULT: Codec<ReadResult> = {
@@ -77,12 +76,11 @@ const READ_RESULT: Codec<ReadResult> = {
     return [[logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes, isPartial = false, next, scanned, logEnd] = head as ReadHead
+    const [logStart, highWatermark, sizes, isPartial, nextOffset, scanned, logEnd] = head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, place]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
-    const nextOffset = next ?? batches.at(-1)?.endOffset ?? highWatermark
     return {
       batches,
       nextOffset,
@@ -160,15 +158,13 @@ export function defineRecordCalls(
       effect: () => 'idempotent',
       run: async (erasure, { group }) => registry.leading(group, Partition).erase(erasure) ?? null,
     }),
-    trim: defineTrim(calls, registry, false),
-    trimExactly: defineTrim(calls, registry, true),
+    trim: defineTrim(calls, registry),
   }
 }
 
-/** Brokers below feature level 3 know only the call that rounds down. */
-function defineTrim(calls: CallTable, registry: Registry, isExact: boolean) {
+function defineTrim(calls: CallTable, registry: Registry) {
   return calls.define({
-    name: isExact ? 'trim-exactly' : 'trim',
+    name: 'trim',
     request: jsonCodec(z.int().nonnegative()),
     reply: jsonCodec<number>(),
     effect: () => 'idempotent',
@@ -177,7 +173,7 @@ function defineTrim(calls: CallTable, registry: Registry, isExact: boolean) {
       // A new leader may not have applied its whole log yet.
       if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
       return mapDamage(
-        partition.trim(beforeOffset, timeoutMs, isExact),
+        partition.trim(beforeOffset, timeoutMs),
         `The batch at offset ${beforeOffset} cannot be found`,
       )
     },

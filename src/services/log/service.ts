@@ -18,8 +18,6 @@ import type { ScanTools } from './scan/scan.ts'
 import { Scanner } from './scan/scanner.ts'
 import { SelectedReads } from './scan/selected-reads.ts'
 
-const EXACT_TRIM_LEVEL = 3
-
 interface Given {
   readonly config: {
     readonly produceTimeoutMs: number
@@ -31,10 +29,7 @@ interface Given {
 }
 
 /** Appends and reads the records of all partitions. */
-export function logService(
-  node: Node<Placements & { readonly level: number }>,
-  { config, paceReads, fullDisk, requireWritable }: Given,
-) {
+export function logService(node: Node<Placements>, { config, paceReads, fullDisk, requireWritable }: Given) {
   const { hosting, store, clock, time, traffic } = node
   const bytesMax = config.memory.batchCacheBytes
   const tools = { nowMs: () => clock.nowMs(), pace: paceReads }
@@ -89,7 +84,7 @@ export function logService(
     }
     const trim = async (topic: Topic, partition: number, beforeOffset: number) => {
       rejectInternalTopic(topic.name)
-      return ownWrites.trim(topic, partition, beforeOffset, node.metadata.level >= EXACT_TRIM_LEVEL)
+      return ownWrites.trim(topic, partition, beforeOffset)
     }
     return {
       ports: { log: port, copies, latest: latestValues(keys, ownWrites, traffic) },

@@ -95,7 +95,7 @@ export class TopicDirectory {
 
   /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
   async internal(
-    { name, level, partitions }: Omit<InternalTopic, 'open'>,
+    { name, level = 1, partitions }: Omit<InternalTopic, 'open'>,
     config: Partial<TopicConfig> = {},
   ): Promise<Topic> {
     const { metadata } = this.#group

@@ -13,7 +13,7 @@ import { scheduleRouter } from './schedule-router.ts'
 import { ShardLeader } from './shard-leader.ts'
 import { ShardLog } from './shard-log.ts'
 
-const SHARDS = { name: SCHEDULES_TOPIC, level: 3, partitions: 3 } as const
+const SHARDS = { name: SCHEDULES_TOPIC, partitions: 3 } as const
 /** A tombstone must outlast `endedMs`, because a new leader learns of recent ends from it. */
 const CONFIG = { cleanup: 'compact', keyPlacement: 'free', tombstoneMs: 30 * 60_000 } as const
 const REPORT_MS = 1_000

@@ -36,7 +36,6 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
   let tools: CoordinatorTools | undefined
   const topic: InternalTopic = {
     name: '_synod.transactions',
-    level: 3,
     partitions: TRANSACTION_SHARDS,
     open: (start) =>
       new TransactionShard(start, options, (shard) => tools && new TransactionCoordinator(shard, tools)),

@@ -1,7 +1,7 @@
 import type { Metrics } from '../../base/observability/metrics.ts'
 import type { Coordinators } from '../groups/coordinator/coordinators.ts'
 import { SHARD_TOPIC_NAME } from '../groups/coordinator/shard.ts'
-import { shardIndex } from '../groups/placement.ts'
+import { shardIndex } from '../groups/shard-router.ts'
 import { webhookGroup } from '../groups/port/name.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import { webhookKey, type Webhook } from '../metadata/port/webhook.ts'

@@ -216,14 +216,13 @@ test('a broker that stops sends the response to a running request first', async 
   await closing
 })
 
-test('below feature level 3, the port closes each connection', async (t) => {
-  const { connect, lines } = await open(
+test('while the broker starts, the port closes each connection', async (t) => {
+  const { connect } = await open(
     t,
     {},
-    { ...ports, cluster: { ...ports.cluster, featureLevel: () => 2 } },
+    { ...ports, cluster: { ...ports.cluster, featureLevel: () => undefined } },
   )
   await assert.rejects((await connect()).call('ApiVersions', {}), ConnectionClosed)
-  assert.match(lines.join(), /need feature level 3/)
 })
 
 test('once the cluster has a key, an anonymous client is disconnected, and then learns only why', async (t) => {

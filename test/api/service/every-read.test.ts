@@ -268,9 +268,9 @@ const CASES: Readonly<Record<string, Case>> = {
     },
   },
 
-  'a bad selection is rejected with a hint, and so is any below feature level 3': {
+  'a bad selection is rejected with a hint': {
     except: ['record'],
-    async run(read, { ports, t }) {
+    async run(read) {
       const bad: [Selection, RegExp][] = [
         [{ filter: 'a OR b' }, /There is no OR/],
         [{ keysBase64: ['a b'] }, /%2B/],
@@ -282,11 +282,6 @@ const CASES: Readonly<Record<string, Case>> = {
         assert.equal(problem?.code, 'invalid-parameter')
         assert.match(problem.hint, hint)
       }
-      t.mock.method(ports.cluster, 'featureLevel', () => 2)
-      assert.equal(
-        (await read({ from: '0', selection: { keys: ['a'] } })).problem?.code,
-        'upgrade-unfinished',
-      )
     },
   },
 

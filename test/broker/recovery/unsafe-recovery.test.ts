@@ -157,8 +157,8 @@ for (const unremoved of [4, 5]) {
     const { controller: calls } = cluster.services(1)
     const change = calls.change.bind(calls)
     calls.change = async (request) => {
-      const wish = request.kind === 'startOperation' ? request.wish : undefined
-      if (wish?.kind === 'remove-broker' && wish.broker === unremoved) throw new Error('interrupted')
+      const spec = request.kind === 'startOperation' ? request.spec : undefined
+      if (spec?.kind === 'remove-broker' && spec.broker === unremoved) throw new Error('interrupted')
       return change(request)
     }
     await assert.rejects(cluster.finish(recover(cluster, 1, [4, 5])), /interrupted/)

@@ -49,8 +49,6 @@ export class CounterGroup extends MachineGroup<Counter, number> {}
 
 export const COUNTER_TOPIC: InternalTopic = {
   name: '_synod.counter',
-  // A new machine takes the unreleased feature level.
-  level: 2,
   partitions: 1,
   // The default interval is far longer than a test.
   open: (start) => new CounterGroup(start, new Counter(), { checkpointEntries: 5 }),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { BY_OPERATOR } from '../../support/operator.ts'
+import type { FeatureLevel } from '../../../src/base/feature-level.ts'
 import { SERVICES } from '../../../src/broker/services.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
@@ -74,16 +75,18 @@ test('clients can neither see nor change an internal topic', async (t) => {
   await cluster.refused(topics.delete(topic.name, undefined, BY_OPERATOR), 'invalid-parameter')
 })
 
+const NEXT_LEVEL_TOPIC = { ...COUNTER_TOPIC, level: 2 as FeatureLevel }
+
 test('an internal topic needs its feature level, and an unknown one is never taken for records', async (t) => {
-  const cluster = await TestCluster.start(t, { config: { overrides: { levels: { min: 1, max: 1 } } } })
+  const cluster = await TestCluster.start(t)
   const error = await cluster.refused(
-    cluster.services(1).directory.internal(COUNTER_TOPIC),
+    cluster.services(1).directory.internal(NEXT_LEVEL_TOPIC),
     'upgrade-unfinished',
   )
   assert.match(error.message, /internal topic _synod.counter needs feature level 2/)
   // A new cluster is about to raise its level, so the client gets an error that it retries.
   t.mock.getter(cluster.broker(1).node.metadata, 'awaitedFounders', () => [3])
-  await cluster.refused(cluster.services(1).directory.internal(COUNTER_TOPIC), 'no-leader')
+  await cluster.refused(cluster.services(1).directory.internal(NEXT_LEVEL_TOPIC), 'no-leader')
   const unknown = { ...(await cluster.topic()), name: '_synod.newer' }
   assert.throws(() => cluster.broker(1).node.hosting.kindOf(unknown), /_synod.newer.*upgrade this broker/)
 })

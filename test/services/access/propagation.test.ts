@@ -140,13 +140,3 @@ test('a broker confirms a revocation only after it has ended the key’s open co
   assert.deepEqual(await revoke(value.id), [])
   assert.ok(hasEnded)
 })
-
-test('a token for record keys is not created while a broker may be too old to apply it', async (t) => {
-  const cluster = await TestCluster.start(t, { config: { overrides: { levels: { min: 1, max: 2 } } } })
-  await cluster.until(() => assert.ok(cluster.brokers.every(({ node }) => node.metadata.level === 2)))
-  const { access } = cluster.services(1)
-  const { value } = await cluster.finish(access.createKey(ADMIN, BY_OPERATOR))
-  const principal = access.resolve({ kind: 'key', keyId: value.id })
-  const spec = { grants: ['read:orders/ada'], subject: undefined, expiresInMs: 1_000 }
-  assert.throws(() => access.createToken(principal, spec), { code: 'upgrade-unfinished' })
-})

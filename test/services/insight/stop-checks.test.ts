@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
-import { encodeBody, jsonCodec } from '../../../src/replication/routing/call.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { turns } from '../../support/virtual-clock.ts'
 
@@ -78,38 +77,6 @@ test('a broker that lags behind the metadata calls no stop safe', async (t) => {
   const spec = { partitions: 3, replicationFactor: 1, config: {} }
   await cluster.finish(cluster.services(2).directory.create('unseen', spec))
   await expectCheck(cluster, 3, 'false, unknown, none, 1 no-spare')
-})
-
-test('stop checks work in both directions between this version and e0c1003c', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, 3)
-  await cluster.finish(cluster.append(1, topic, ['a'], { acks: 'all' }))
-  // That version sends no scope, and takes every row for a leader's.
-  const oldReply = async (id: number) => {
-    const rows = (await cluster.broker(id).serve('led-groups', CONTROLLER_GROUP, undefined)) as unknown[][]
-    return rows.map((row) => row.slice(0, 3))
-  }
-  for (const id of cluster.ids) {
-    const led = cluster.broker(id).node.registry.led()
-    const rows = (await oldReply(id)) as [number, number[], number[]][]
-    assert.deepEqual(
-      rows.map(([group, voters, inSync]) => [group, new Set(voters), new Set(inSync)]),
-      led.map(({ group }) => [group, new Set(cluster.ids), new Set(cluster.ids)]),
-    )
-  }
-  for (const id of [2, 3]) {
-    const [{ calls }, reply] = [cluster.broker(id).node.router, encodeBody(jsonCodec(), await oldReply(id))]
-    const serve = calls.serve.bind(calls)
-    const asOld: typeof serve = async (request, ...more) =>
-      request.kind === 'led-groups' ? reply : serve(request, ...more)
-    t.mock.method(calls, 'serve', asOld)
-  }
-  await expectCheck(cluster, 2, 'true, no-spare, none, 3 no-spare')
-  const states = await cluster.finish(cluster.ports(1).topics.describe(topic))
-  assert.deepEqual(
-    states.map(({ leader, inSync, highWatermark }) => [leader, inSync?.length, highWatermark]),
-    [1, 0, 0].map((records, partition) => [cluster.leaderOf(topic, partition), 3, records]),
-  )
 })
 
 test('a stop check never uses the view that a status has cached', async (t) => {

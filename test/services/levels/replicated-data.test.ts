@@ -15,8 +15,8 @@ import { TRANSACTION_COMMANDS } from '../../../src/services/transactions/machine
 import { ID_FIELDS } from '../../../src/services/transactions/machine/id-table.ts'
 
 const LISTS = 'test/services/levels'
-/** Brokers that claim these levels exist, so their lists can never change. That of level 2 includes level 1. */
-const CLOSED_LISTS = { 2: 'a30a58e5ac4674b6' }
+/** The start of the SHA-256 of each released level's list, which can never change again. */
+const CLOSED_LISTS: Readonly<Record<number, string>> = {}
 const OPEN_LIST = `${LISTS}/level-${SUPPORTED_LEVELS.max}.txt`
 
 const listOf = (level: number | string) => readFileSync(`${LISTS}/level-${level}.txt`, 'utf8')
@@ -65,20 +65,14 @@ test('every replicated command, field and setting is in the list of a feature le
   assert.equal(added.length, 0, [advice, ...added].join('\n'))
 })
 
-test('the lists of closed levels are unchanged, and no later command or setting claims such a level', () => {
-  for (const [closed, hash] of Object.entries(CLOSED_LISTS)) {
-    const list = listOf(closed)
-    assert.equal(createHash('sha256').update(list).digest('hex').slice(0, 16), hash)
-    const declared = [
-      ...COMMANDS.map(({ kind, level }) => [`metadata ${kind}.`, level] as const),
-      ...Object.entries(TOPIC_SETTINGS).map(
-        ([name, { level }]) => [`topic setting ${name} `, level] as const,
-      ),
-      ...Object.entries(GROUP_SETTINGS).map(
-        ([name, setting]) => [`group setting ${name} `, 'level' in setting ? setting.level : 2] as const,
-      ),
-    ]
-    for (const [name, level] of declared)
-      assert.ok(level > Number(closed) || list.includes(name), `${name} is newer than level ${level}`)
-  }
+test('the list of the newest level has only what exists, and that of a released level is unchanged', () => {
+  const existing = new Set([...replicatedData(), ''])
+  assert.deepEqual(
+    listOf(SUPPORTED_LEVELS.max)
+      .split('\n')
+      .filter((line) => !existing.has(line)),
+    [],
+  )
+  for (const [closed, hash] of Object.entries(CLOSED_LISTS))
+    assert.equal(createHash('sha256').update(listOf(closed)).digest('hex').slice(0, 16), hash)
 })

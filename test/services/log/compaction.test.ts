@@ -4,7 +4,6 @@ import type { Topic } from '../../../src/base/topic.ts'
 import { timeSpan } from '../../../src/services/insight/time-search.ts'
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
 import { keyHash } from '../../../src/services/log/port/key-hash.ts'
-import { settingsAt } from '../../../src/services/metadata/machine/topic-config.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 
@@ -159,9 +158,4 @@ test('the table of a round keeps all keys while it grows', () => {
   assert.equal(latest.size, 5_000)
   for (let key = 0; key < 5_000; key++) assert.equal(latest.get(keyHash('', `${key}`)), 5_000 + key)
   assert.equal(latest.get(keyHash('', 'other')), undefined)
-})
-
-test('compaction needs feature level 3', () => {
-  assert.throws(() => settingsAt(2, { cleanup: 'compact' }), { code: 'upgrade-unfinished' })
-  assert.equal(settingsAt(2, { cleanup: 'none' }).cleanup, 'none')
 })

@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { brokerId, groupId, slot, storeId, type BrokerId } from '../../../src/base/ids.ts'
 import type { BrokerInfo, Member, PartitionPlacement } from '../../../src/base/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../../src/base/topic-settings.ts'
@@ -20,7 +21,7 @@ export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): Broker
   const internalPort = 9_000 + id
   const publicUrl = `http://127.0.0.1:${8_000 + id}`
   const about = { internalHost: '127.0.0.1', internalPort, failureDomain: `d${id}`, version: '0.1.0' }
-  return { id: brokerId(id), store, publicUrl, ...about, ...change }
+  return { id: brokerId(id), store, publicUrl, ...about, levels: SUPPORTED_LEVELS, ...change }
 }
 
 export function member(
@@ -101,7 +102,7 @@ const someBroker = fc.integer({ min: 1, max: 4 }).map(brokerId)
 
 const otherStore = fc.constantFrom(storeId('e'.repeat(32)), storeId('f'.repeat(32)))
 
-const wishArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
+const specArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
   weighted(
     4,
     fc.record({
@@ -125,7 +126,7 @@ const operationArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
       kind: fc.constant('startOperation'),
       requestId: fc.string({ minLength: 3, maxLength: 8 }),
       startedAtMs: atMs,
-      wish: wishArbitrary,
+      spec: specArbitrary,
     }),
   ),
   fc.record({

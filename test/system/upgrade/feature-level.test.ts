@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
+import { all, groupScene, valuesOf } from '../../services/groups/service/scene.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const DELAY_MS = 5_000
 
-/** Three brokers that support levels up to these. */
+/** Three brokers that support levels up to these. Those above 1 are invented, and add no data. */
 async function mixedCluster(t: TestContext, maxima: readonly number[], hold = false) {
   const config = { upgrade: { hold, delayMs: DELAY_MS }, overrides: {} }
   const cluster = new TestCluster(t, { config })
@@ -38,7 +39,6 @@ test('the level rises once all brokers have been up and supported it for the del
   await upgrade(3)
   await cluster.pass(DELAY_MS / 2)
   assert.equal(level(), 1)
-  assert.deepEqual(cluster.broker(1).control.group.replica.paxos.checkpoints, [], 'Checkpoints need level 2.')
   await cluster.until(() => assert.equal(level(), 2))
 })
 
@@ -61,3 +61,23 @@ for (const [only, message] of [
     await assert.rejects(cluster.allReady(), { name: 'IncompatibleVersionError', message })
     for (const id of cluster.ids) assert.equal(cluster.broker(id).control.group.metadata.brokers().length, 3)
   })
+
+test('a shard of consumer groups follows the level of the cluster, on all replicas', async (t) => {
+  const overrides = { levels: { min: 1, max: 1 } }
+  const scene = await groupScene(t, { config: { overrides } })
+  const { cluster } = scene
+  const levels = () => cluster.ids.map((id) => scene.shard(id).machine.level)
+  await scene.produce('ab')
+  overrides.levels = { min: 1, max: 2 }
+  for (const id of cluster.ids) {
+    await cluster.stop(id)
+    await cluster.open(id)
+    await cluster.allReady()
+  }
+  const first = await scene.fetch({ limit: 1 })
+  assert.deepEqual(levels(), [1, 1, 1])
+  await cluster.finish(cluster.services(scene.coordinator()).operations.finishUpgrade())
+  assert.equal((await scene.settle(all(first, 'done'))).settled, 1)
+  await cluster.until(() => assert.deepEqual(levels(), [2, 2, 2]))
+  assert.equal(valuesOf(await scene.fetch()), 'b')
+})

@@ -3,9 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 
+import { NO_SLOT } from '../../../src/base/ids.ts'
+import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { COMMANDS } from '../../../src/services/metadata/machine/commands.ts'
-import { restoreFrom } from '../../services/metadata/command-arbitrary.ts'
-import { replaySteps, SAMPLE_LOG, type Step } from './metadata-log.ts'
+import { NEXT_LEVELS, replaySteps, SAMPLE_LOG, type Step } from './metadata-log.ts'
 import { RECORDINGS } from './recording.ts'
 
 /** The rows as this version reads them, with defaults for newer fields. */
@@ -13,7 +14,9 @@ function decoded({ rows }: Step): unknown[] {
   return rows.map(([hex, value]) => {
     if (value === null) return [hex]
     const row = { key: Buffer.from(hex, 'hex'), value: Buffer.from(JSON.stringify(value)) }
-    const [read] = restoreFrom([row]).allRows()
+    const metadata = new Metadata(NEXT_LEVELS)
+    metadata.restore([row], { slot: NO_SLOT, nextOffset: 0, lastAppendedAtMs: 0 })
+    const [read] = metadata.allRows()
     return [hex, JSON.parse(Buffer.from(read!.value!).toString())]
   })
 }

@@ -3,12 +3,14 @@ import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { brokerInfo, commandAt, createTopic, formed } from '../../services/metadata/command-arbitrary.ts'
 
+/** With an invented next level, to which the log can raise the cluster. */
+export const NEXT_LEVELS = { ...SUPPORTED_LEVELS, max: SUPPORTED_LEVELS.max + 1 }
 const store = 'f'.repeat(32)
-const start = (requestId: string, wish: object) => ({
+const start = (requestId: string, spec: object) => ({
   kind: 'startOperation',
   requestId,
   startedAtMs: 1,
-  wish,
+  spec,
 })
 
 const KEY = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'ops', createdAtMs: 6 }
@@ -53,9 +55,9 @@ export const SAMPLE_LOG = [
   },
   ...[1, 2, 3, 4].map((id) => ({
     kind: 'registerBroker',
-    broker: brokerInfo(id, { levels: SUPPORTED_LEVELS }),
+    broker: brokerInfo(id, { levels: NEXT_LEVELS }),
   })),
-  { kind: 'raiseLevel', level: SUPPORTED_LEVELS.max },
+  { kind: 'raiseLevel', level: NEXT_LEVELS.max },
   {
     kind: 'createKey',
     key: { ...KEY, grants: ['admin'], limits: { streams: 5 } },
@@ -120,7 +122,7 @@ export interface Step {
   readonly rows: readonly (readonly [string, unknown])[]
 }
 
-export function replaySteps(log: readonly MetadataCommand[], metadata = new Metadata()): Step[] {
+export function replaySteps(log: readonly MetadataCommand[], metadata = new Metadata(NEXT_LEVELS)): Step[] {
   return log.map((command, index) => {
     metadata.apply(commandAt(index + 1, command))
     const rows = metadata

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -8,6 +9,7 @@ import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { loadConfig } from '../../../src/broker/config/config.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
+import { TOPIC_SETTINGS } from '../../../src/base/topic-settings.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { eventually } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -74,21 +76,16 @@ test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids a
   const { status, body } = await call(url(1), '/v1/cluster/upgrade', { method: 'POST' })
   assert.deepEqual([status, body['code']], [409, 'upgrade-unfinished'])
   assert.match(String(body['detail']), /broker 2\./)
-  for (const [name, spec] of Object.entries({
-    _schemas: {},
-    hashed: { config: { partitioner: 'murmur2' } },
-  })) {
-    const request = {
-      method: 'PUT',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(spec),
-    }
-    assert.equal((await call(url(1), `/v1/topics/${name}`, request)).body['code'], 'upgrade-unfinished')
-  }
+  // An invented setting of the next level.
+  Object.assign(TOPIC_SETTINGS.closed, { level: 2 })
+  t.after(() => Object.assign(TOPIC_SETTINGS.closed, { level: undefined }))
+  const close = () => call(url(1), `/v1/topics/${names[0]}`, json('PATCH', { config: { closed: true } }))
+  assert.equal((await close()).body['code'], 'upgrade-unfinished')
 
   await start(2, 2)
   assert.match((await runSynod(['cluster', '--url', url(2)])).out, /feature level 1/)
   assert.match((await runSynod(['cluster', 'upgrade', '--finish', '--url', url(2)])).out, /^feature level 2/)
+  await succeed(close)
   for (const id of [1, 2, 3, 1, 2, 3]) await addTopic(id)
 
   const resets = t.mock.method(Metadata.prototype, 'takeResetEvents')
@@ -137,4 +134,16 @@ test('synod serve exits with one sentence on the folder of a newer version', asy
   assert.equal(code, 64)
   assert.match(err, /uses feature level \d+, .* upgrade this broker\./)
   assert.doesNotMatch(err, /stack|\.js:\d/)
+})
+
+test('synod serve refuses a folder from before the first release, and leaves it usable', async (t) => {
+  const folder = tempDir(t)
+  execFileSync('tar', ['-xzf', 'test/system/upgrade/unreleased-format.tgz', '-C', folder])
+  const flags = ['--broker-id', '1', '--public-port', '0', '--internal-port', '0']
+  // A second start would find whatever the first one has changed.
+  for (let start = 0; start < 2; start++) {
+    const { code, err } = await runSynod(['serve', ...flags, '--data-folder', folder])
+    assert.equal(code, 64)
+    assert.match(err, /A development version of Synod wrote this data folder/)
+  }
 })

@@ -248,7 +248,7 @@ function brokerJson(broker: BrokerStatus, stats: Partial<BrokerStats> = {}): z.i
     state: broker.state,
     membership: broker.membership === 'active' ? 'active' : 'draining',
     version: broker.version,
-    featureLevelMax: broker.levels?.max ?? 1,
+    featureLevelMax: broker.levels.max,
     failureDomain: broker.failureDomain,
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,

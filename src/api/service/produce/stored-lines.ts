@@ -1,7 +1,7 @@
 import type { Timers } from '../../../base/time/clock.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { isContextHeader, withoutInherited } from '../../../services/log/port/context-headers.ts'
-import { readableEnd, type Freshness, type Log, type ReadResult } from '../../../services/log/port/log.ts'
+import { type Freshness, type Log, type ReadResult } from '../../../services/log/port/log.ts'
 import type {
   CommittedBatch,
   RecordDraft,
@@ -74,11 +74,11 @@ export class StoredLines {
   /** The last batch that begins at or below `seq`, or else the producer's oldest remaining batch. */
   async #locate(seq: number): Promise<OwnBatch | undefined> {
     const { log, topic, partition } = this.#parts
-    const ask = (kind: 'earliest' | 'latest') =>
+    const ask = (kind: 'earliest' | 'end') =>
       this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
     const logStart = await ask('earliest')
-    // An open transaction may hold back the producer's records. Brokers of level 2 cannot resolve the real end.
-    const logEnd = readableEnd(await this.#read(await ask('latest')), true)
+    // An open transaction may hold back the producer's records.
+    const logEnd = await ask('end')
     let endOffset = logEnd
     let found: OwnBatch | undefined
     while (endOffset > logStart && (found === undefined || found.firstSeq > seq)) {

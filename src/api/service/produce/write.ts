@@ -1,15 +1,10 @@
-import { isUtf8 } from 'node:buffer'
-
-import { hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { withoutInherited } from '../../../services/log/port/context-headers.ts'
 import type { AppendReceipt } from '../../../services/log/port/log.ts'
-import type { RecordDraft } from '../../../services/log/port/record.ts'
-import { isHeaderText } from '../../../services/log/port/record-content.ts'
 import type { Caller, Need } from '../caller.ts'
 import { findOrCreateTopic } from '../topics.ts'
 import { authorizeKeys, isKeyProducer } from './key-producers.ts'
-import { allowsGaps, type AppendOptions, type AppendPlan, type PlanPart } from './plan.ts'
+import type { AppendPlan, PlanPart } from './plan.ts'
 
 /** How long the service waits beyond the log's own timeout. */
 export const DEADLINE_GRACE_MS = 1_000
@@ -131,12 +126,11 @@ export function appendParts(
       const { partition, conditions } = part
       const fail = (error: unknown): void => settle(index, failed(part, error))
       try {
-        const records = draftsAtLevel(ports.cluster.featureLevel() ?? 1, options, part.drafts)
         ports.log
           .append({
             topic,
             partition,
-            records,
+            records: part.drafts,
             idempotency,
             expectedOffset,
             conditions,
@@ -160,27 +154,6 @@ export function receiptOf(
 ): RecordReceipt {
   const offset = baseOffset === undefined ? undefined : baseOffset + index
   return { partition, offset, timestampMs: drafts[index]!.timestampMs ?? appendedAtMs, duplicate }
-}
-
-/**
- * Brokers at feature level 1 know no gaps, cannot return binary keys and headers intact, and would compute a different
- * `contentChecksum` for header names with capitals. Below level 3 they cannot read inherited headers. These are left out, because
- * tracing must not make a request fail. Errors: 'upgrade-unfinished'.
- */
-function draftsAtLevel(
-  level: number,
-  options: AppendOptions,
-  drafts: readonly RecordDraft[],
-): readonly RecordDraft[] {
-  if (level >= 3) return drafts
-  if (level === 2) return drafts.map(withoutInherited)
-  if (allowsGaps(options)) requireLevel(level, 2, 'Producer-Gaps')
-  return drafts.map(withoutInherited).map((draft) => {
-    const { key, headers } = draft
-    if ((typeof key === 'object' && !isUtf8(key)) || !headers.every(([, value]) => isHeaderText(value)))
-      requireLevel(level, 2, 'A binary key or header')
-    return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
-  })
 }
 
 export function lateAppend(partition: number, timeoutMs: number): SynodError {

@@ -1,8 +1,7 @@
-import { requireLevel, SynodError } from '../../../base/errors.ts'
+import { SynodError } from '../../../base/errors.ts'
 import type { Claim } from '../../../base/pools/pool.ts'
 import type { ReadResult } from '../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
-import { SELECTION_LEVEL } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { readerPlaces } from '../log-reads.ts'
 import { encodeCursor } from './cursor.ts'
@@ -76,7 +75,6 @@ export async function readNewestPage<Item extends Encoded>(
   const { account } = caller
   const need = readNeed(topic.name, selection)
   caller.authorize(need)
-  requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Reading the newest records first')
   if (request.waitMs > 0)
     throw new SynodError('invalid-parameter', "'wait' and order=newest cannot be combined.", {
       hint: 'No older record will arrive. To wait for new ones, leave out the order.',

@@ -1,8 +1,8 @@
-import { requireLevel, SynodError } from '../../../base/errors.ts'
+import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Freshness, Log } from '../../../services/log/port/log.ts'
-import { SELECTION_LEVEL, type Selection } from '../../../services/log/port/selection.ts'
+import type { Selection } from '../../../services/log/port/selection.ts'
 import type { Caller } from '../caller.ts'
 import { offsetAfterTrim, ONE_BATCH, retryFor, trimmedTo } from '../log-reads.ts'
 import { findPartition, findTopic } from '../topics.ts'
@@ -55,13 +55,10 @@ export interface ReadStart extends Pick<ReadTarget, 'topic' | 'isWholeTopic' | '
   readonly reset?: ReadReset | undefined
 }
 
-/** Errors: 'partition-not-found', 'upgrade-unfinished', and those of `allowedSelection`, `findTopic` and `parseFrom`. */
+/** Errors: 'partition-not-found', and those of `allowedSelection`, `findTopic` and `parseFrom`. */
 export async function findTarget(caller: Caller, request: TargetRequest): Promise<ReadTarget> {
   const { topicName, from, fallback } = request
   const selection = allowedSelection(caller, topicName, request.selection)
-  // An older broker would ignore the selection, and return all records.
-  if (selection !== undefined)
-    requireLevel(caller.ports.cluster.featureLevel() ?? 1, SELECTION_LEVEL, 'Selecting records')
   let topic = await findTopic(caller, topicName)
   const cursor = cursorIn(from)
   // A cursor from another broker may refer to a topic id or to partitions that this broker has not learned yet.

@@ -16,7 +16,7 @@ export interface ReplicaRange {
   readonly leader?: BrokerId | undefined
   /** The replica is not current, so the log may go on far beyond `end`. */
   readonly isPartial?: boolean | undefined
-  /** See `Partition.compactionSlot`. A broker of feature level 2 sends none. */
+  /** See `Partition.compactionSlot`. */
   readonly compactionSlot?: number | undefined
   /** See `Partition.gapsBelow`. */
   readonly gapsBelow?: number | undefined

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../../base/errors.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
-import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import type { ParkedRecord } from '../port/status.ts'
 import type { RecordHeader } from '../../log/port/record.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
@@ -76,12 +75,13 @@ export class DeadLetters {
             group: group.id,
             gaps: [[partition, offset, 1]],
           }))
-        const to = { group: group.id, request: newId() }
-        await leadership.submit(
-          leadership.machine.level < GROUP_RULES_LEVEL
-            ? { kind: 'unpark', ...to, dismiss: [{ partition, offset }] }
-            : { kind: 'act', ...to, action: 'dismiss', runs: [[partition, offset, 1]] },
-        )
+        await leadership.submit({
+          kind: 'act',
+          group: group.id,
+          request: newId(),
+          action: 'dismiss',
+          runs: [[partition, offset, 1]],
+        })
       } catch (error) {
         if (!hasCode(error, 'offset-trimmed')) throw error
         const logs = [{ partition, start: error.facts['logStart'] as number }]

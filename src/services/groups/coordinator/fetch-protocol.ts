@@ -33,8 +33,7 @@ export interface Granted extends Lease {
   readonly kind: 'granted'
   /** On the monotonic clock of the broker that holds this object. In a reply, it counts from the arrival of the call. */
   readonly endsMs: number
-  /** A coordinator of feature level 2 sends none. */
-  readonly terms?: LeaseTerms
+  readonly terms: LeaseTerms
 }
 
 export type FetchOutcome =

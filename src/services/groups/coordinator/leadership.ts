@@ -14,7 +14,6 @@ import { isRefusal, type ShardCommand, type Results } from '../machine/commands.
 import { encodeCommands } from '../machine/entry-codec.ts'
 import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
 import type { ConsumerGroup } from '../machine/state.ts'
-import { GROUP_RULES_LEVEL } from '../port/settings.ts'
 import { groupNotFound } from './errors.ts'
 import { ShardTime, type Alarm } from '../../../replication/shards/shard-time.ts'
 import type { Shard } from './shard.ts'
@@ -29,7 +28,7 @@ export interface CoordinatorHost {
   readonly wallMs: () => number
   readonly newId: () => string
   readonly logger: Logger
-  readonly metadata: Pick<Metadata, 'level' | 'brokers'>
+  readonly metadata: Pick<Metadata, 'level'>
   readonly log: PartitionLog
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
@@ -84,9 +83,12 @@ export class ShardLeadership {
   /** Commands enter the log in the order of the calls. Errors: the machine's refusal, and those of `Replica.propose`. */
   async submit<Own extends ShardCommand>(command: Own): Promise<Results[Own['kind']]> {
     this.signal.throwIfAborted()
-    const marked = this.machine.level < GROUP_RULES_LEVEL ? { ...command, isShared: true } : command
-    const applied = await this.#shard.propose(encodeCommands([marked]), COMMAND_TIMEOUT_MS)
-    const result = applied.result.results[0]!
+    const { level } = this.host.metadata
+    // The shard follows the cluster's level through its own log, so that all replicas change their rules at the same entry.
+    const commands: ShardCommand[] =
+      level > this.machine.level ? [{ kind: 'tick', level }, command] : [command]
+    const applied = await this.#shard.propose(encodeCommands(commands), COMMAND_TIMEOUT_MS)
+    const result = applied.result.results.at(-1)!
     if (!isRefusal(result)) return result as Results[Own['kind']]
     const facts = result.error === 'group-not-found' ? { deleted: true } : (result.facts ?? {})
     throw new SynodError(result.error, result.detail, { facts, hint: result.hint })

@@ -62,7 +62,5 @@ export function digestOf(state: MemberState): number {
     own.isBackingOff,
     own.releaseInMs === undefined,
   ])
-  // Without a time limit, brokers of feature level 2 get the same digest. Otherwise no heartbeat would ever wait.
-  const limit = typeof state.timeoutMs === 'number' ? [state.timeoutMs] : []
-  return crc32(JSON.stringify([state.paused, state.leaseMs, ...limit, partitions]))
+  return crc32(JSON.stringify([state.paused, state.leaseMs, state.timeoutMs, partitions]))
 }

@@ -1,8 +1,8 @@
-import { groupConfigDiffers, hasCode, requireLevel, SynodError } from '../../../base/errors.ts'
+import { groupConfigDiffers, hasCode, SynodError } from '../../../base/errors.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import type { MemberCommit } from '../port/groups.ts'
 import { consumerTimes } from '../port/kafka-settings.ts'
-import { GROUP_RULES_LEVEL, groupDifferences, termsOf } from '../port/settings.ts'
+import { groupDifferences, termsOf } from '../port/settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
 import type { GroupKey, ShardLeadership } from './leadership.ts'
 import { MemberLeases } from './member-leases.ts'
@@ -94,8 +94,6 @@ export class MemberRequests {
   }
 
   async leave({ group, ...member }: MemberId, why: 'left' | 'draining'): Promise<void> {
-    if (why === 'draining')
-      requireLevel(this.#leadership.machine.level, GROUP_RULES_LEVEL, 'Draining a member')
     await this.#leadership.submit({ kind: 'leave', group, members: [member], why })
   }
 

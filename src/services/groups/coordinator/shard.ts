@@ -10,7 +10,6 @@ export const SHARD_TOPIC_NAME = '_synod.groups'
 /** The internal topic whose partitions are the shards. */
 export class ShardTopic implements InternalTopic {
   readonly name = SHARD_TOPIC_NAME
-  readonly level = 2
   readonly partitions: number
   /** `role`: a replica on this broker has changed its role or ballot, or has stopped. */
   readonly events = new EventEmitter<{ role: [shard: Shard] }>()

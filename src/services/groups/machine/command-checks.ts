@@ -59,8 +59,6 @@ const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natura
 const transaction = object({ producerId: natural, serial: natural })
 const selected = text(SELECTION_LIMITS.bytes)
 const texts = optional(list(selected))
-const records = list(object(RECORD))
-const recordsOrAll = optional((value) => value === 'all' || records(value))
 const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
 const sparse = object({ from: natural, offsets: list(natural) })
 const run: Check = (value) =>
@@ -117,7 +115,7 @@ export const COMMAND_SHAPES: {
   deleteTopic: { topicId: text(NAME_BYTES_MAX) },
   grow: { partitions: partitionCount },
   trim: { logs: list(object(LOG)) },
-  tick: { state: optional(text(Infinity)), level: optional(natural) },
+  tick: { level: optional(natural) },
   recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
   lease: {
     request,
@@ -138,7 +136,6 @@ export const COMMAND_SHAPES: {
     extend: flag,
     unlessRepeated: flag,
     gaps: optional(list(run)),
-    isShared: flag,
   },
   stage: {
     transaction,
@@ -149,7 +146,6 @@ export const COMMAND_SHAPES: {
   marker: { transaction, isCommit: oneOf(true, false) },
   skip: { gaps: list(run) },
   act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
-  unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
   refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
   join: { member, instance: request, isResumed: flag },
   leave: {
@@ -164,7 +160,6 @@ export const COMMAND_SHAPES: {
     release: optional(list(object(CLAIM))),
     extend: optional(list(object(CLAIM))),
     silent: optional(list(object({ ...CLAIM, endOffset: natural, isAlone: oneOf(true, false) }))),
-    isShared: flag,
   },
   store: {
     ...KAFKA_CLAIM,

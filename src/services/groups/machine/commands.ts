@@ -34,11 +34,6 @@ interface ToGroup<Kind> {
   readonly group: number
 }
 
-export interface WorkerReport {
-  /** Only below `GROUP_RULES_LEVEL`: the coordinator has shared its state, so its ids and fences are those of this replica. */
-  readonly isShared?: boolean | undefined
-}
-
 export interface CreateCommand {
   readonly kind: 'create'
   /** Drawn once per call, like every `request`. It identifies repetitions. */
@@ -52,7 +47,7 @@ export interface CreateCommand {
   readonly partitions: number
   /** Other partitions start at 0. */
   readonly starts: readonly GroupPosition[]
-  /** For a group from a backup. Feature level 3. */
+  /** For a group from a backup. */
   readonly restored?: { readonly paused: boolean; readonly progress?: string | undefined } | undefined
 }
 
@@ -79,8 +74,7 @@ export interface LeaseCommand extends ToGroup<'lease'> {
 }
 
 /** Works in both modes. If a record is named twice, `nack` wins over `release`, and `release` over `ack`. */
-export interface SettleCommand
-  extends ToGroup<'settle'>, WorkerReport, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
+export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
   readonly delivery: number
   /** The records that the client received, from its token. Named records outside them are reported as lost. */
   readonly runs: readonly RecordRun[]
@@ -124,13 +118,6 @@ export interface ActCommand extends ToGroup<'act'> {
   readonly runs: readonly RecordRun[]
 }
 
-/** Replaced by `act`. */
-export interface UnparkCommand extends ToGroup<'unpark'> {
-  readonly request: string
-  readonly replay?: readonly RecordId[] | 'all' | undefined
-  readonly dismiss?: readonly RecordId[] | 'all' | undefined
-}
-
 export interface LeaveCommand extends ToGroup<'leave'> {
   readonly members: readonly MemberInstance[]
   /**
@@ -144,7 +131,7 @@ export interface LeaveCommand extends ToGroup<'leave'> {
 }
 
 /** The caller checks that no offset is beyond the end of the log. */
-export interface CommitCommand extends ToGroup<'commit'>, WorkerReport, MemberCommit {
+export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
   readonly member: string
 }
 
@@ -171,12 +158,10 @@ export interface RecoverCommand {
   readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]
 }
 
-/** Saves the time. The other fields belong to this command because brokers of level 2 ignore fields, but stop at a new kind. */
+/** Saves the time. */
 export interface TickCommand {
   readonly kind: 'tick'
-  /** Replaces the whole state. See `encodeStateCopy`. */
-  readonly state?: string | undefined
-  /** The cluster's feature level. */
+  /** Raises the shard to this feature level. */
   readonly level?: number | undefined
 }
 
@@ -186,7 +171,6 @@ export type GroupCommand =
   | LeaseCommand
   | SettleCommand
   | ActCommand
-  | UnparkCommand
   | LeaveCommand
   | CommitCommand
   | RefillCommand
@@ -245,7 +229,6 @@ export interface Results extends KafkaResults {
     readonly expiresAt: number | undefined
   }
   act: { readonly changed: number }
-  unpark: { readonly replayed: number; readonly dismissed: number }
   join: Empty
   leave: Empty
   /** The partitions whose fence was stale. */

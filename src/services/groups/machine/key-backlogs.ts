@@ -1,4 +1,4 @@
-import { GROUP_LIMITS, GROUP_RULES_LEVEL } from '../port/settings.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RefillCommand } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { ShardState } from './shard-state.ts'
@@ -29,7 +29,6 @@ export class KeyBacklogs {
     const { group, index, records, backlogs } = partition
     const backlog = backlogs?.get(key)
     const mayAdd =
-      state.level >= GROUP_RULES_LEVEL &&
       group.backlogCount < GROUP_LIMITS.backlogsPerGroup &&
       state.totals.backlogs < GROUP_LIMITS.backlogsPerShard
     if (backlog !== undefined) {

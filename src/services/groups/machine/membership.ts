@@ -85,22 +85,16 @@ export class GroupMembership {
       if (partition === undefined) fenced.add(claim.partition)
       return partition
     }
-    // Positions and failures are facts. Without them, this replica would miss the records that the coordinator parks.
-    const reported = (claim: PartitionClaim): GroupPartition | undefined => {
-      const partition = group.partitions[claim.partition]
-      const isTrusted = this.#state.mayHaveDrifted(command) && partition?.owner !== undefined
-      return isTrusted && claim.fence >= partition.seekFence ? partition : claimed(claim)
-    }
     // A failure below raises the fence, which must not cancel a release in the same command.
     const released = release.map(claimed)
     for (const position of positions) {
-      const partition = reported(position)
+      const partition = claimed(position)
       if (partition === undefined) continue
       partitions.skipTo(partition, position.logStart ?? 0)
       partitions.commit(partition, position.nextOffset)
     }
     for (const failure of failed) {
-      const partition = reported(failure)
+      const partition = claimed(failure)
       if (partition === undefined || failure.offset < partition.next) continue
       partitions.commit(partition, failure.offset)
       partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })

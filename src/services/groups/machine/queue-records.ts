@@ -3,14 +3,7 @@ import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
 import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
-import {
-  isInRuns,
-  recordsInRuns,
-  toRuns,
-  verdictsOf,
-  type RecordOutcome,
-  type RecordVerdict,
-} from './runs.ts'
+import { isInRuns, recordsInRuns, toRuns, verdictsOf, type RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 
@@ -60,7 +53,6 @@ export class QueueRecords {
       else lost.push(id)
     }
     if (delivery !== undefined) this.#afterReturns(delivery)
-    if (this.#state.mayHaveDrifted(command)) this.#closeAcked(group, command, verdicts)
     if (command.extend !== true) return { settled, lost, expiresAt: undefined }
     const expiresAt = this.extend(group, command, remaining)
     for (const id of remaining)
@@ -252,18 +244,6 @@ export class QueueRecords {
     this.#state.countLost(partition.group, partition.start - partition.next)
     partition.next = partition.start
     this.#state.save(partition)
-  }
-
-  /** A record that a worker calls done is done, whichever delivery holds it on this replica. */
-  #closeAcked(group: ConsumerGroup, { delivery }: SettleCommand, verdicts: readonly RecordVerdict[]): void {
-    for (const { id, outcome, isNamed } of verdicts) {
-      const record = find(group, id)
-      if (record === undefined || !isNamed || outcome?.as !== 'done') continue
-      const partition = group.partitions[id.partition]!
-      if (delivery <= partition.seekFence) continue
-      this.#state.setRecord(partition, id.offset, undefined)
-      if (record.state === 'leased') this.#afterReturns(this.#state.deliveries.get(record.delivery)!)
-    }
   }
 
   /** Undoes the expiry of a record that no other delivery has had since. */

@@ -1,8 +1,7 @@
 import type { RecordAction, RecordId } from '../port/status.ts'
-import type { ActCommand, ShardRefusal, ResultOf, Results, UnparkCommand } from './commands.ts'
+import type { ActCommand, ShardRefusal, ResultOf } from './commands.ts'
 import { UNTRIED } from './open-records.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
-import { parkedRecords } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import { recordsInRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
@@ -32,33 +31,13 @@ export class RecordActions {
   }
 
   act(group: ConsumerGroup, { request, action, runs }: ActCommand): ResultOf<'act'> {
-    return this.#once(group, request, () => {
-      const records = recordsInRuns(runs)
-      return this.#refusal(group, action, records) ?? { changed: this.#applyTo(group, action, records) }
-    })
-  }
-
-  /** Coordinators write this command only below `GROUP_RULES_LEVEL`. */
-  unpark(group: ConsumerGroup, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
-    const apply = (action: RecordAction, chosen: readonly RecordId[] | 'all') =>
-      this.#applyTo(group, action, chosen === 'all' ? parkedRecords(group, Infinity) : chosen)
-    if (group.mode === 'ordered' && replay.length > 0) return NO_REPLAY
-    return this.#once(group, request, () => ({
-      replayed: apply('replay', replay),
-      dismissed: apply('dismiss', dismiss),
-    }))
-  }
-
-  /** A repetition must not reach a record that has meanwhile returned to the same state. */
-  #once<Result extends Results['act' | 'unpark']>(
-    group: ConsumerGroup,
-    request: string,
-    run: () => Result | ShardRefusal,
-  ) {
+    // A repetition must not reach a record that has meanwhile returned to the same state.
     const repeated = group.actRequests.find(([known]) => known === request)
-    if (repeated !== undefined) return repeated[1] as Result
-    const result = run()
-    if ('error' in result) return result
+    if (repeated !== undefined) return repeated[1]
+    const records = recordsInRuns(runs)
+    const refusal = this.#refusal(group, action, records)
+    if (refusal !== undefined) return refusal
+    const result = { changed: this.#applyTo(group, action, records) }
     group.actRequests = [...group.actRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
     this.#state.save(group)
     return result

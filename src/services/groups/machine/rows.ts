@@ -1,5 +1,4 @@
 // The stored form of a shard. A key is a letter followed by numbers, and a value is a JSON array.
-import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
 import { unknownFeature } from '../../../base/feature-level.ts'
@@ -13,7 +12,7 @@ import {
   type KafkaGroup,
 } from './kafka/state.ts'
 import type { OpenRecord } from './open-records.ts'
-import { CHUNK_OFFSETS, FIRST_LEVEL, type ShardState } from './shard-state.ts'
+import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
 import {
   newGroup,
   sortedById,
@@ -59,9 +58,6 @@ export const ROW_FIELDS = {
   ...KAFKA_ROW_FIELDS,
 }
 
-/** The size of the largest record, which every link and journal can carry. */
-const COPY_BYTES_MAX = 8 * 1024 * 1024
-
 type Values = readonly unknown[]
 /** Consecutive records in the same state. A chunk is a list of them. */
 type Span = [first: number, count: number, record: Values]
@@ -70,8 +66,6 @@ type Records = ReadonlyMap<number, OpenRecord>
 export class ShardRows {
   readonly #state: ShardState
   #stored: Pick<ShardState, 'now' | 'serial' | 'level' | 'tombstones'>
-  /** The changes that turn the rows of a replaced state into those of this one. */
-  #replacing: Row[] | undefined
 
   /** Loads the rows, in any order, into an empty state. */
   constructor(state: ShardState, rows: readonly Row[]) {
@@ -82,12 +76,6 @@ export class ShardRows {
     for (const each of parsed) load(state, each)
     this.#state = state
     this.#stored = markClean(state)
-  }
-
-  /** The next `takeChanged` also deletes the rows of `former`, and writes all rows of this state. */
-  replace(former: ShardRows): void {
-    const deleted = [...former.takeChanged(), ...former.all()].map(({ key }) => ({ key, value: undefined }))
-    this.#replacing = [...deleted, ...this.all()]
   }
 
   takeChanged(): Row[] {
@@ -108,16 +96,14 @@ export class ShardRows {
     for (const [partition, chunks] of state.dirtyChunks)
       for (const chunk of chunks) rows.push(chunkRow(partition, partition.records?.byOffset, chunk))
     this.#stored = markClean(state)
-    const replacing = this.#replacing
-    this.#replacing = undefined
-    return replacing === undefined ? rows : lastOfEachKey([...replacing, ...rows])
+    return rows
   }
 
   /** Copies the fields now, and encodes them when the caller iterates. Equal states give the same rows in the same order. */
   all(): Iterable<Row> {
     const state = this.#state
     const head: Row[] = []
-    if (state.now > 0 || state.serial > 0 || state.level > FIRST_LEVEL)
+    if (state.now > 0 || state.serial > 0 || state.level > 1)
       head.push(row(PREFIX.shard, pack(state, ROW_FIELDS.shard)))
     if (state.tombstones.length > 0) head.push(row(PREFIX.tombstones, state.tombstones))
     const entities: [Entity | KafkaEntity, Values][] = []
@@ -152,27 +138,11 @@ export class ShardRows {
   }
 }
 
-/** All rows as one text, which fits into a command. Undefined if they are too many. See "Versions" in DESIGN.md. */
-export function encodeStateCopy(rows: Iterable<Row>): string | undefined {
-  const pairs = Array.from(rows, ({ key, value }) => [asBuffer(key).toString(), asBuffer(value!).toString()])
-  const text = deflateRawSync(JSON.stringify(pairs), { level: 1 }).toString('base64')
-  return text.length <= COPY_BYTES_MAX ? text : undefined
-}
-
-export function decodeStateCopy(text: string): Row[] {
-  const pairs = JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString()) as [string, string][]
-  return pairs.map(([key, value]) => ({ key: Buffer.from(key), value: Buffer.from(value) }))
-}
-
 function markClean({ dirty, dirtyChunks, kafka, now, serial, level, tombstones }: ShardState) {
   if (kafka.dirty.size > 0) kafka.dirty.clear()
   dirty.clear()
   dirtyChunks.clear()
   return { now, serial, level, tombstones }
-}
-
-function lastOfEachKey(rows: readonly Row[]): Row[] {
-  return [...new Map(rows.map((each) => [asBuffer(each.key).toString(), each])).values()]
 }
 
 function keyOf(entity: Entity | KafkaEntity): string {
@@ -256,15 +226,8 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
       return state.save(partition)
     }
-    case PREFIX.delivery: {
-      const fields = unpack<Delivery>(values, ROW_FIELDS.delivery)
-      return state.addDelivery({
-        ...fields,
-        leasedAt: fields.leasedAt ?? fields.expiresAt,
-        kind: 'delivery',
-        group,
-      })
-    }
+    case PREFIX.delivery:
+      return state.addDelivery({ ...unpack<Delivery>(values, ROW_FIELDS.delivery), kind: 'delivery', group })
     case PREFIX.backlog:
       return state.addBacklog({ ...unpack<Backlog>(values, ROW_FIELDS.backlog), kind: 'backlog', group })
     case PREFIX.chunk:

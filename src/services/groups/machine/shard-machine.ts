@@ -18,7 +18,6 @@ import {
   type ResultOf,
   type Results,
   type SettleCommand,
-  type TickCommand,
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { ConsumerGroupAdmin } from './group-admin.ts'
@@ -34,7 +33,7 @@ import { largestBacklog } from './queries.ts'
 import { QueueLeases } from './queue-leases.ts'
 import { QueueRecords } from './queue-records.ts'
 import { RecordActions } from './record-actions.ts'
-import { decodeStateCopy, ShardRows } from './rows.ts'
+import { ShardRows } from './rows.ts'
 import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
 import { isStagingRow, Staging } from './transactions/staging.ts'
@@ -241,7 +240,10 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
 
   #execute(command: ShardCommand): ResultOf {
     const { state, admin, membership, kafka } = this.#parts
-    if (command.kind === 'tick') return this.#tick(command)
+    if (command.kind === 'tick') {
+      state.level = Math.max(state.level, command.level ?? 0)
+      return {}
+    }
     if (command.kind === 'create') return admin.create(command)
     if (command.kind === 'deleteTopic') {
       admin.deleteTopic(command.topicId)
@@ -273,18 +275,6 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return result
   }
 
-  /** No coordinator runs while the state is replaced, so nothing refers to the former groups. */
-  #tick({ state: copy, level = 0 }: TickCommand): ResultOf<'tick'> {
-    if (copy !== undefined) {
-      const { rows } = this.#parts
-      this.restore(decodeStateCopy(copy))
-      this.#parts.rows.replace(rows)
-    }
-    const { state } = this.#parts
-    state.level = Math.max(state.level, level)
-    return {}
-  }
-
   #executeIn(group: ConsumerGroup, command: GroupCommand): ResultOf {
     const { admin, membership, backlogs } = this.#parts
     switch (command.kind) {
@@ -313,8 +303,6 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       }
       case 'delete':
         return admin.delete(group, command)
-      case 'unpark':
-        return this.#parts.actions.unpark(group, command)
       case 'act':
         return this.#parts.actions.act(group, command)
       case 'refill':

@@ -1,6 +1,6 @@
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
-import { GROUP_LIMITS, GROUP_RULES_LEVEL } from '../port/settings.ts'
-import type { RecordRun, WorkerReport } from './commands.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { RecordRun } from './commands.ts'
 import { KafkaState } from './kafka/state.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
 import { leaseEndAt } from './policy.ts'
@@ -16,9 +16,6 @@ import {
 
 /** The open records of this many offsets share a row. It is part of the stored format. */
 export const CHUNK_OFFSETS = 32
-
-/** The feature level that introduced groups. */
-export const FIRST_LEVEL = 2
 
 /** The last tenth of a shard's open records is for groups that have few, so that large backlogs do not stop them. */
 const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
@@ -41,7 +38,7 @@ export class ShardState {
   /** The last id or fence. */
   serial = 0
   /** The feature level up to which this shard's rows and commands may go. A `tick` raises it. */
-  level = FIRST_LEVEL
+  level = 1
   /** The create requests of the most recently deleted groups. */
   tombstones: readonly string[] = []
 
@@ -187,11 +184,6 @@ export class ShardState {
   deliveryOf(group: ConsumerGroup, id: number): Delivery | undefined {
     const delivery = this.deliveries.get(id)
     return delivery?.group === group ? delivery : undefined
-  }
-
-  /** Whether an older coordinator wrote the command, whose rules may have led to other ids and fences than here. */
-  mayHaveDrifted({ isShared }: WorkerReport): boolean {
-    return this.level < GROUP_RULES_LEVEL && isShared !== true
   }
 
   /** Returns the new end of the lease. A lowered `leaseMs` never brings it closer. */

@@ -25,7 +25,7 @@ export interface ConsumerGroup {
   revision: number
   /** The most recent changes, to recognise repetitions. */
   alterRequests: readonly string[]
-  actRequests: readonly (readonly [request: string, result: Results['act' | 'unpark']])[]
+  actRequests: readonly (readonly [request: string, result: Results['act']])[]
   /** Records that were trimmed before they were acknowledged. */
   lost: number
   /** The partition that the next lease tries first. */

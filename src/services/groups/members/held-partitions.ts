@@ -107,7 +107,6 @@ export class HeldPartitions {
       if (known === undefined || (isKept && !wasKept))
         assigned.push({ partition, fence, nextOffset, attempt, isolateBelow, source: parts.sourceOf(own) })
       if (wasKept && !isKept) revoking.push(held)
-      // A coordinator of feature level 2 sends no `releaseBy`.
       if (wasKept !== isKept || held.releaseBy !== own.releaseBy)
         Object.assign(held, { releaseByMs, releaseBy: own.releaseBy })
       this.#held.set(partition, held)

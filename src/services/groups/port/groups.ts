@@ -150,7 +150,7 @@ export interface FetchRequest {
   readonly mode: GroupMode | undefined
   /** Shown to operators as the holder of the records. */
   readonly worker?: string | undefined
-  /** Only records of these partitions, which are ascending. It needs `GROUP_RULES_LEVEL`. */
+  /** Only records of these partitions, which are ascending. */
   readonly partitions?: readonly number[] | undefined
   readonly limit: number
   /** Of keys and values. The first record is returned whatever its size. */

@@ -1,12 +1,9 @@
 // A Kafka group spans topics. It consists of all consumer groups with its name, which keep its offsets, and of its members.
-import type { FeatureLevel } from '../../../base/feature-level.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { GroupMode } from './settings.ts'
-
-export const KAFKA_GROUPS_LEVEL: FeatureLevel = 3
 
 /** Replicas enforce these bounds, so changing one needs a new feature level. Bytes are counted as stored, so in base64. */
 export const KAFKA_GROUP_LIMITS = {

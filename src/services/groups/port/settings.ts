@@ -1,5 +1,3 @@
-import { requireLevel } from '../../../base/errors.ts'
-import type { FeatureLevel } from '../../../base/feature-level.ts'
 import {
   Settings,
   type ChangeOf,
@@ -15,16 +13,7 @@ import type { Selection } from '../../log/port/selection-type.ts'
 export const GROUP_MODES = ['ordered', 'queue'] as const
 export type GroupMode = (typeof GROUP_MODES)[number]
 
-/** The feature level that introduced the present rules of groups. See "Versions" in ../machine/DESIGN.md. */
-export const GROUP_RULES_LEVEL: FeatureLevel = 3
-/** Below `GROUP_RULES_LEVEL`. */
-const FORMER_RETRY_MS_MAX = 300_000
-
-type GroupSetting = Setting & {
-  readonly queueDefault?: number
-  /** The feature level that introduced the setting, if it came later than groups. */
-  readonly level?: FeatureLevel
-}
+type GroupSetting = Setting & { readonly queueDefault?: number }
 
 /**
  * Every setting of a consumer group. The type, the API schema, the checks and the manual's table derive from it.
@@ -40,7 +29,6 @@ export const GROUP_SETTINGS = {
   },
   timeoutMs: {
     kind: 'number',
-    level: 3,
     default: null,
     min: 100,
     max: 604_800_000,
@@ -65,7 +53,6 @@ export const GROUP_SETTINGS = {
   },
   retryMaxMs: {
     kind: 'number',
-    level: 3,
     default: 300_000,
     queueDefault: 3_600_000,
     min: 0,
@@ -74,7 +61,6 @@ export const GROUP_SETTINGS = {
   },
   concurrencyMax: {
     kind: 'number',
-    level: 3,
     default: null,
     min: 1,
     max: 100_000,
@@ -83,7 +69,6 @@ export const GROUP_SETTINGS = {
   },
   ratePerSecond: {
     kind: 'number',
-    level: 3,
     default: null,
     min: 1,
     max: 1_000_000,
@@ -118,11 +103,7 @@ export type GroupConfig = ConfigOf<typeof GROUP_SETTINGS>
 /** The settings that a worker must know. */
 export type LeaseTerms = Pick<GroupConfig, 'leaseMs' | 'timeoutMs'>
 
-/** A coordinator of feature level 2 sends no `timeoutMs`. */
-export function termsOf({
-  leaseMs,
-  timeoutMs = null,
-}: Pick<LeaseTerms, 'leaseMs'> & Partial<LeaseTerms>): LeaseTerms {
+export function termsOf({ leaseMs, timeoutMs }: LeaseTerms): LeaseTerms {
   return { leaseMs, timeoutMs }
 }
 
@@ -132,17 +113,6 @@ export function defaultGroupConfig(mode: GroupMode): GroupConfig {
   return groupSettings.map(
     (setting) => (mode === 'queue' ? setting.queueDefault : undefined) ?? setting.default,
   )
-}
-
-/** Error: 'upgrade-unfinished' if a broker of the active `level` would ignore or reject one of the settings. */
-export function requireSettingsAt(level: number, change: ChangeOf<GroupConfig>): void {
-  for (const name of groupSettings.names) {
-    const setting: GroupSetting = GROUP_SETTINGS[name]
-    if (setting.level !== undefined && (change[name] ?? null) !== null)
-      requireLevel(level, setting.level, `The setting ${name}`)
-  }
-  if ((change.retryMs ?? 0) > FORMER_RETRY_MS_MAX)
-    requireLevel(level, GROUP_RULES_LEVEL, `A retryMs above ${FORMER_RETRY_MS_MAX}`)
 }
 
 /** The first problem of a complete configuration. Pass `before` to validate a change to an existing group. */

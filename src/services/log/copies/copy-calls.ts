@@ -54,7 +54,7 @@ export function defineCopyCalls(
         if (disk.refusesWrites) throw diskFull()
         if (start > partition.logStart) {
           await store(partition, [encodeSegment(0, start, [])], timeoutMs)
-          await mapDamage(partition.trim(start, timeoutMs, true), `The offset ${start} cannot be found`)
+          await mapDamage(partition.trim(start, timeoutMs), `The offset ${start} cannot be found`)
         }
         await store(partition, segments, timeoutMs)
         return partition.logEnd

@@ -1,11 +1,10 @@
-import { rejectInternalTopic, requireLevel } from '../../../base/errors.ts'
+import { rejectInternalTopic } from '../../../base/errors.ts'
 import { turnOf } from '../../../base/pools/holder.ts'
 import { outOfRange } from '../../../replication/errors.ts'
 import type { Node } from '../../../replication/node.ts'
 import type { OwnWritesLog } from '../own-writes.ts'
 import { READ_TIMEOUT_MS, type PartitionLog } from '../partition-log.ts'
 import {
-  COPY_LEVEL,
   COPY_SEGMENTS_MAX,
   invalidCopy,
   requireRestoring,
@@ -31,9 +30,7 @@ const CALL = { bytes: 2 * 1024 * 1024, segments: 32 }
 /** In the unit of `pace`, in addition to the bytes. */
 const COST = { record: 32, segment: 1_024 }
 
-type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'> & {
-  readonly metadata: { readonly level: number }
-}
+type CopyNode = Pick<Node, 'registry' | 'router' | 'traffic'>
 
 interface Parts {
   readonly log: PartitionLog
@@ -57,12 +54,10 @@ export class CopyLog implements LogCopies {
   }
 
   async bounds({ topic, partition, holder }: CopyPlace): Promise<CopyBounds> {
-    requireLevel(this.#node.metadata.level, COPY_LEVEL, 'A copy of a partition')
     return this.#parts.log.atLeader(topic, partition, this.#calls.bounds, null, READ_TIMEOUT_MS, { holder })
   }
 
   async read(place: CopyPlace, from: number, until: number | undefined) {
-    requireLevel(this.#node.metadata.level, COPY_LEVEL, 'A copy of a partition')
     const records: EncodedRecord[] = []
     let [next, byteCount, readCount] = [from, 0, 0]
     do {

@@ -52,7 +52,7 @@ function batchReply<Reply extends { readonly batch: CommittedBatch | undefined }
   }
 }
 
-/** The calls that a replica with a key index serves. Such a topic exists only from feature level 3 on. */
+/** The calls that a replica with a key index serves. */
 export function defineKeyCalls(
   calls: CallTable,
   { registry, clock }: { readonly registry: Registry; readonly clock: Timers },

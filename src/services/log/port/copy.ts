@@ -3,7 +3,6 @@ import { SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 
-export const COPY_LEVEL = 3
 export const COPY_TYPE = 'application/vnd.synod.copy'
 /** The limits of one request. The largest record fits. */
 export const COPY_BYTES_MAX = 16 * 1024 * 1024

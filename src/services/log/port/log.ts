@@ -58,7 +58,6 @@ export interface Freshness {
 export interface AppendRequest {
   readonly topic: Topic
   readonly partition: number
-  /** Spans need feature level 3. */
   readonly records: readonly RecordDraft[] | RecordSpans
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
@@ -106,7 +105,7 @@ export interface ReadBounds {
   readonly holder?: Holder | undefined
 }
 
-/** A read with `selection` or `isBackward` is a scan. It returns sparse batches, and needs `SELECTION_LEVEL`. */
+/** A read with `selection` or `isBackward` is a scan. It returns sparse batches. */
 export interface ScanOptions {
   /**
    * Records that do not match are left out like gaps. A wait ends at a match, at its timeout, or when the scan has reached its

@@ -6,12 +6,12 @@ export type RecordForm = 'json' | 'text' | 'bytes' | 'tombstone'
 /** Any bytes. A string is stored as UTF-8. Readers get a string exactly if the stored bytes are valid UTF-8. */
 export type TextOrBytes = string | Uint8Array
 
-/** The name keeps its case, and may occur more than once in a record. A null value needs feature level 3. */
+/** The name keeps its case, and may occur more than once in a record. */
 export type RecordHeader = readonly [name: string, value: TextOrBytes | null]
 
 /** A record as a producer sends it. */
 export interface RecordDraft {
-  /** With `unknown`, each reader finds the form, so that no producer waits for that. It needs feature level 3. */
+  /** With `unknown`, each reader finds the form, so that no producer waits for that. */
   readonly form: RecordForm | 'unknown'
   readonly key: TextOrBytes | undefined
   /** Empty for a tombstone. */
@@ -22,7 +22,7 @@ export interface RecordDraft {
   readonly headers: readonly RecordHeader[]
   /**
    * So many of the last headers come from the request's trace or CloudEvent. A retry may have others, so the log ignores them
-   * when it compares the two. It needs feature level 3.
+   * when it compares the two.
    */
   readonly inheritedCount?: number | undefined
 }
@@ -39,7 +39,7 @@ export interface StoredRecord {
   readonly headers: readonly RecordHeader[]
 }
 
-/** Where Paxos stored a batch. It is unknown for a batch that was read from an older broker. */
+/** Where Paxos stored a batch. */
 export interface LogPlace {
   readonly slot?: number | undefined
   /** The ballot that first proposed the batch, as `config.round.broker`. */
@@ -89,7 +89,7 @@ export type Idempotency =
       readonly gaps?: boolean | undefined
       /**
        * Kafka's rules apply: `seq` wraps at 2^31, only the remembered batches are duplicates, and an evicted producer may go on.
-       * Such a producer has no `gaps`. It needs feature level 3.
+       * Such a producer has no `gaps`.
        */
       readonly isKafka?: boolean | undefined
     }
@@ -113,7 +113,7 @@ export function kafkaProducerIdOf(id: string): number | undefined {
   return /^kafka:(?:0|[1-9]\d{0,15})$/.test(id) ? Number(id.slice('kafka:'.length)) : undefined
 }
 
-/** The limits of one append. More than 1,000 records need feature level 3. */
+/** The limits of one append. */
 export const RECORDS_PER_APPEND_MAX = 262_144
 export const BATCH_BYTES_MAX = 16 * 1024 * 1024
 

@@ -8,8 +8,6 @@ import { invariant } from '../../../base/invariant.ts'
 import type { StoredRecord, TextOrBytes } from './record.ts'
 import type { Selection } from './selection-type.ts'
 
-/** An older broker cannot scan, and would drop a selection that it finds in a group's settings. */
-export const SELECTION_LEVEL = 3
 export const SELECTION_LIMITS = { keys: 100, keyPrefixes: 100, bytes: 16 * 1024 } as const
 /**
  * A scan ends after `bytes`, or after `ms` once it has looked at `bytesInAnyTime`. A smaller record than `recordBytesMin` counts as

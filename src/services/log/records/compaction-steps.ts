@@ -21,7 +21,7 @@ export interface CompactionProgress {
 
 export const PROGRESS_FIELDS = { compactedBelow: u64, tombstonesBelow: u64, tombstonesSinceMs: u64 }
 
-/** A round is named by the slot of its `begin`. Feature level 3. */
+/** A round is named by the slot of its `begin`. */
 interface StepFields {
   /** The round replaces all records before this entry. It ends any unfinished round. */
   readonly begin: object

@@ -59,7 +59,7 @@ export function readOffered(body: Uint8Array): OfferedBatch {
 
 /**
  * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol-leaders.md#deduplication), so it
- * ignores the case of header names: proxies change it, and so do brokers below feature level 2. It also ignores inherited
+ * ignores the case of header names, because proxies change it. It also ignores inherited
  * headers, because tracing gives each attempt its own.
  */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {

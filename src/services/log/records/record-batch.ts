@@ -49,16 +49,14 @@ const VERSION = 1
 const BY_PRODUCER = 1
 const BY_KEY = 2
 const EXPECTS_OFFSET = 4
-/** Only together with `BY_PRODUCER`. Feature level 2. */
+/** Only together with `BY_PRODUCER`. */
 const WITH_GAPS = 8
-/** Never proposed by a producer: such a batch holds copies of records that have offsets already. Feature level 3. */
+/** Never proposed by a producer: such a batch holds copies of records that have offsets already. */
 export const SPARSE = 16
 export const SPARSE_ROW_BYTES = 16
-/** Feature level 3. */
 export const LONG = 32
-/** Only together with `BY_PRODUCER`. Feature level 3. */
+/** Only together with `BY_PRODUCER`. */
 const BY_KAFKA_RULES = 64
-/** Feature level 3. */
 const IN_TRANSACTION = 128
 const TRANSACTION_BYTES = 17
 const MARKER = { is: 1, commits: 2, takesOffset: 4 }

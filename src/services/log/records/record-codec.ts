@@ -29,11 +29,11 @@ const NARROW_MAX = {
  * | bytes     | what                                                                                  |
  * |-----------|---------------------------------------------------------------------------------------|
  * | 1         | form in bits 0-1; bits 2-5: timestamp, key, content type, headers follow               |
- * |           | bit 6: wide; bit 7: readers find the form. Both need feature level 3                   |
+ * |           | bit 6: wide; bit 7: readers find the form                                              |
  * | 8         | the producer's timestamp, signed epoch milliseconds                                    |
  * | 4 + n     | key                                                                                    |
  * | 2 + n     | content type                                                                           |
- * | 1, 1      | number of inherited headers (feature level 3), number of all headers                   |
+ * | 1, 1      | number of inherited headers, number of all headers                                     |
  * | each 2 + n, 2 + n         | name and value; the inherited ones are last                            |
  * | 2, then each 4 + n, 4 + n | or in a wide record: count, names and values; length -1 is a null value |
  * | the rest  | value, empty for a tombstone                                                           |

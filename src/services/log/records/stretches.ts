@@ -38,7 +38,7 @@ const STRETCH = struct<Stretch>({ from: u64, end: u64, bytes: u64, highestMs: DO
 
 /**
  * Tells a search where producers' timestamps can be (../DESIGN.md#timestamps). It learns only of batches that have any, so other
- * appends pay nothing. It decides no outcome, so a broker of an older version may ignore its rows.
+ * appends pay nothing. It decides no outcome.
  */
 export class Stretches {
   readonly #table = new Table<number, Stretch>({

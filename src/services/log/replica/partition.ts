@@ -323,16 +323,15 @@ export class Partition implements HostedGroup, Participant {
   }
 
   /**
-   * Leader only. Hides records below `beforeOffset`, and returns the new log start. Unless it `isExact`, which needs
-   * feature level 3, it rounds down to the start of an append.
+   * Leader only. Hides records below `beforeOffset`, and returns the new log start.
    * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
-  async trim(beforeOffset: number, timeoutMs: number, isExact = false): Promise<number> {
+  async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
     const start = await this.#records.appendStartOf(beforeOffset)
     await this.#trimming.hide(start, timeoutMs)
-    if (isExact && start < beforeOffset) {
+    if (start < beforeOffset) {
       const body = encodeStep({ kind: 'hide', beforeOffset })
       await this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
     }

@@ -19,7 +19,6 @@ import { jsonCodec, type Call } from '../../../replication/routing/call.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import type { CommandRequest } from '../machine/commands.ts'
-import { checkGrantsAt, SCRAM_LEVEL } from '../machine/commands/key-commands.ts'
 import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
 import { TicketService } from './ticket-service.ts'
 
@@ -157,8 +156,6 @@ export class AccessService implements Access {
   }
 
   createToken(principal: Principal, spec: TokenSpec): ReturnType<Access['createToken']> {
-    // An older broker would find no grant in such a token, and reject its requests.
-    checkGrantsAt(this.#options.group.metadata.level, spec.grants)
     return this.#authenticator.createToken(principal, spec)
   }
 
@@ -196,11 +193,8 @@ export class AccessService implements Access {
 
   async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
     const { id, text } = generateKey()
-    const { group, controller, wallMs } = this.#options
-    // Verifiers cannot be added later, so this broker must not be wrong about the level.
-    if (group.metadata.level < SCRAM_LEVEL) await controller.catchUp()
-    const scram =
-      group.metadata.level < SCRAM_LEVEL ? undefined : await this.#hashing.run(() => scramVerifiers(id, text))
+    const { wallMs } = this.#options
+    const scram = await this.#hashing.run(() => scramVerifiers(id, text))
     const key = { id, hash: hashKey(text), scram, ...spec, createdAtMs: Math.floor(wallMs()) }
     return { ...(await this.#changeKey({ kind: 'createKey', key, by })), text }
   }

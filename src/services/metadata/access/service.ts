@@ -51,7 +51,7 @@ export function accessService(node: Node<Metadata>, { config, secrets, audit }: 
       hasLostWrites: () => node.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     })
-    const auditTopic = { name: AUDIT_TOPIC, level: 2, partitions: 1 } as const
+    const auditTopic = { name: AUDIT_TOPIC, partitions: 1 } as const
     return {
       ports: { access, topics: { propagate: () => access.propagate(metadata.appliedSlot) } },
       provides: { access },

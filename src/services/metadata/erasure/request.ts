@@ -1,10 +1,10 @@
-import { rejectInternalTopic, requireLevel, SynodError } from '../../../base/errors.ts'
+import { rejectInternalTopic, SynodError } from '../../../base/errors.ts'
 import type { Author } from '../../access/principal.ts'
 import { keyHash } from '../../log/port/key-hash.ts'
 import type { Log } from '../../log/port/log.ts'
 import type { TextOrBytes } from '../../log/port/record.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
-import { ERASURE_LEVEL, erasureLimitProblem } from '../machine/commands/erasure-commands.ts'
+import { erasureLimitProblem } from '../machine/commands/erasure-commands.ts'
 import { topicGone } from '../machine/commands/topic-checks.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import type { ErasureScope } from '../machine/tables/operation-table.ts'
@@ -34,7 +34,6 @@ export async function requestErasure(
   rejectInternalTopic(name)
   // A stale copy of the metadata could lack partitions.
   await controller.catchUp()
-  requireLevel(metadata.level, ERASURE_LEVEL, 'An erasure')
   const topic = metadata.topic(name)
   const problem =
     topic === undefined && keys.length > 0

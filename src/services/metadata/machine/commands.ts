@@ -2,7 +2,7 @@ import { ANONYMOUS, CLUSTER_SECRET, type Author } from '../../access/principal.t
 import { permits, type Requirement } from '../../access/requirements.ts'
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { configError, requireLevel, SynodError } from '../../../base/errors.ts'
-import { unknownFeature, type FeatureLevel } from '../../../base/feature-level.ts'
+import { unknownFeature } from '../../../base/feature-level.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
 import { CLUSTER_COMMANDS } from './commands/cluster-commands.ts'
@@ -20,7 +20,6 @@ import type { AccessTable } from './tables/access-table.ts'
 import type { Tables } from './tables/tables.ts'
 
 export const COMMAND_BYTES_MAX = 256 * 1024
-const ACCESS_LEVEL: FeatureLevel = 2
 
 const ACCESS_COMMANDS = [...KEY_COMMANDS, ...ISSUER_COMMANDS]
 export const COMMANDS = [
@@ -64,9 +63,7 @@ export function encodeCommand(command: MetadataCommand): Uint8Array {
  * Encodes a command so that every broker that supports `level` can apply it. All proposals pass through here.
  * Errors: 'upgrade-unfinished', 'invalid-config', 'malformed-request'.
  */
-export function encodeProposal(proposed: MetadataCommand, level: number): Uint8Array {
-  // No key can exist below this level, so there is no author to check.
-  const command = level < ACCESS_LEVEL ? { ...proposed, by: undefined } : proposed
+export function encodeProposal(command: MetadataCommand, level: number): Uint8Array {
   const invalid = invalidSetting(command)
   if (invalid !== undefined) throw configError(invalid)
   // A newer broker may forward a request that this version cannot read. In the log, it would stop this broker.

@@ -4,7 +4,6 @@ import { MachineGroup } from '../../../replication/hosting/machine-group.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Clock, Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
-import type { FeatureLevel } from '../../../base/feature-level.ts'
 import { NO_SLOT, type BrokerId, type ReplicaId } from '../../../base/ids.ts'
 import { changesAccess, encodeProposal, type MetadataCommand } from './commands.ts'
 import type { Metadata } from './metadata.ts'
@@ -13,7 +12,6 @@ import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes
 /** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
 export const METADATA_TIMEOUT_MS = 5_000
-const CHECKPOINTS_LEVEL: FeatureLevel = 2
 export const WAITING_MAX = 10_000
 
 /** This broker's replica of the metadata. The broker that leads this group is the controller. */
@@ -87,7 +85,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
 
   protected override turnEnded(): void {
     this.waiting.applied(this.replica.appliedSlot)
-    if (this.metadata.level >= CHECKPOINTS_LEVEL) super.turnEnded()
+    super.turnEnded()
   }
 }
 

@@ -48,13 +48,9 @@ export function sameConfig(a: TopicConfig, b: TopicConfig): boolean {
 export function settingsAt<Config extends ChangeOf<TopicConfig>>(level: number, config: Config): Config {
   return topicSettings.map<TopicConfig & Config>((setting, name) => {
     const value = config[name]
+    if (setting.level === undefined || setting.level <= level) return value
     if (value !== undefined && value !== setting.default)
       requireLevel(level, setting.level, `The setting ${name}`)
-    if (typeof value === 'string')
-      requireLevel(level, setting.wordLevels?.[value] ?? 1, `The value '${value}' of ${name}`)
-    const { formerMax } = setting
-    if (typeof value === 'number' && formerMax !== undefined && value > formerMax.value)
-      requireLevel(level, formerMax.raisedAtLevel, `A ${name} above ${formerMax.value}`)
-    return setting.level <= level ? value : undefined
+    return undefined
   })
 }

@@ -22,7 +22,6 @@ import {
 } from './reconciler-host.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
-import { REPLICATION_FACTOR_LEVEL } from '../machine/commands/definition.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
 import { DownBrokerTracker, LevelRaiser } from './grace-periods.ts'
 
@@ -118,7 +117,6 @@ export class OperationReconciler {
   async #restoreReplicas(): Promise<void> {
     const { metadata, logger } = this.#host
     const isRestoring = ({ kind }: Operation['subject']) => kind === 'restore-replicas'
-    if (metadata.level < REPLICATION_FACTOR_LEVEL) return
     if (metadata.runningOperations().some(({ subject }) => isRestoring(subject))) return
     const steps = planGrowth(this.#snapshot(), Infinity).length
     if (steps === 0 || this.#wasCancelled(isRestoring, RESTORE_PAUSE_MS)) return
@@ -136,7 +134,6 @@ export class OperationReconciler {
       const { group, change } = placement
       if (change === undefined || !newBrokersOf(placement).some((broker) => gone.includes(broker))) continue
       const reverts = change.phase === 'switching' && ({ reverts: true } as const)
-      if (reverts && metadata.level < REPLICATION_FACTOR_LEVEL) continue
       await metadataGroup.submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
     }
   }
@@ -213,9 +210,7 @@ export class OperationReconciler {
   async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
     const { metadataGroup } = this.#host
     await Promise.all(
-      planned.map((change) =>
-        metadataGroup.submit({ kind: 'changeReplicas', operation, ...change, keepsFactor: true }),
-      ),
+      planned.map((change) => metadataGroup.submit({ kind: 'changeReplicas', operation, ...change })),
     )
   }
 

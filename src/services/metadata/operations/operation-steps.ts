@@ -64,7 +64,7 @@ export function recordOf(
   const { configuration: number, voters } = state
   const replicas = voters.map(({ broker }) => broker)
   const stores = voters.map(({ store }) => store)
-  return { kind: 'recordConfiguration', group, number, replicas, stores, atMs, keepsFactor: true }
+  return { kind: 'recordConfiguration', group, number, replicas, stores, atMs }
 }
 
 /** Pairs brokers with stores. Current voters keep their recorded store; new ones use the store that they run on. */

@@ -100,7 +100,7 @@ export class Operations {
   }
 
   #start(spec: OperationSpec, by: Author | undefined): Promise<Operation> {
-    return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), wish: spec, by })
+    return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), spec, by })
   }
 
   async #change(request: CommandRequest): Promise<Operation> {

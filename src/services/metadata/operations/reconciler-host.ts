@@ -55,7 +55,7 @@ export function startAutomatic({ metadataGroup, newId, wallMs }: ReconcilerHost,
     kind: 'startOperation',
     requestId: newId(),
     startedAtMs: wallMs(),
-    wish: spec,
+    spec,
   })
 }
 

@@ -47,7 +47,7 @@ export interface Topics {
    */
   moveLeader(topic: Topic, partition: number, to: BrokerId): Promise<void>
   /**
-   * Removes the records below `beforeOffset`, which feature level 2 rounds down to the start of a batch, and resolves with the new start of
+   * Removes the records below `beforeOffset`, and resolves with the new start of
    * the log. Errors: 'offset-out-of-range' {highWatermark}, 'no-leader', 'no-quorum', 'not-enough-in-sync',
    * 'overloaded', 'draining', 'replica-damaged', 'outcome-unknown'.
    */

@@ -132,10 +132,3 @@ test('the copies in a batch need room in the write queue', async (t) => {
   await api.post(`${TOPIC}/records`).send('waits').expect(201)
   await post().expect(201)
 })
-
-test('below feature level 3, records inherit nothing', async (t) => {
-  const opened = await openWithTopic(t)
-  opened.ports.cluster.featureLevel = () => 2
-  await send(opened, 'record', { ...CONTEXT, 'Record-Header-a': '1' })
-  assert.deepEqual(await storedHeaders(opened), [{ a: '1' }])
-})

@@ -37,13 +37,11 @@ test('an output without a key goes to the same partition on every attempt, at an
   }
 })
 
-test('Producer-Gaps needs a boolean, a producer and feature level 2, and an ingest rejects it', async (t) => {
+test('Producer-Gaps needs a boolean and a producer, and an ingest rejects it', async (t) => {
   const { refused, ports } = await openWithTopic(t)
   for (const headers of [{ ...OUTPUT, 'Producer-Gaps': 'yes' }, { 'Producer-Gaps': 'true' }])
     await refused('invalid-parameter', 'POST', '/v1/topics/t/records', { headers })
   await refused('invalid-parameter', 'POST', '/v1/topics/t/ingest', { headers: OUTPUT })
-  ports.cluster.featureLevel = () => 1
-  await refused('upgrade-unfinished', 'POST', '/v1/topics/t/records', { headers: OUTPUT })
   assert.deepEqual(ports.log.appends, [])
 })
 

@@ -79,15 +79,3 @@ test('ambiguous, malformed and oversized base64 fields are rejected', async (t) 
       headers: { 'Record-Headers-Base64': list },
     })
 })
-
-test('at feature level 1, binary fields are rejected and header names are stored in lower case', async (t) => {
-  const { call, refused, ports } = await openWithTopic(t)
-  ports.cluster.featureLevel = () => 1
-  for (const [name, value] of Object.entries(RECORD))
-    await refused('upgrade-unfinished', 'POST', '/v1/topics/t/batches', batchOf({ [name]: value }))
-  await call('POST', '/v1/topics/t/batches', batchOf({ headersBase64: { Id: 'YQ==' } }))
-  assert.deepEqual(
-    ports.log.appends.map(({ records }) => records[0]?.headers),
-    [[['id', Buffer.from('a')]]],
-  )
-})

@@ -94,7 +94,10 @@ test('a failure counts once, backs off from the second attempt on, and parks at 
   group.shard.advance(1_250)
   assert.equal(group.owned('a')[0]!.isBackingOff, false)
   assert.deepEqual(fail(), { nextOffset: 5, attempt: 1, isBackingOff: false })
-  assert.equal(errorOf(group.send({ kind: 'unpark', request: 'u', replay: 'all' })), 'invalid-field')
+  assert.equal(
+    errorOf(group.send({ kind: 'act', request: 'u', action: 'replay', runs: [[0, 4, 1]] })),
+    'invalid-field',
+  )
   assert.equal(text(group.parked), '0@4')
 })
 

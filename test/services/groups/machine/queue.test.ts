@@ -193,10 +193,19 @@ test('parked records keep a short reason, and can be listed, replayed and dismis
   })
   assert.equal(text(parkedRecords(group.state, 3)), '0@0 0@1 1@0')
 
-  const unpark = { kind: 'unpark', request: 'u', replay: [first], dismiss: 'all' } as const
-  assert.deepEqual(group.send(unpark), { replayed: 1, dismissed: 3 })
+  const replay = { kind: 'act', request: 'r', action: 'replay', runs: [[0, 0, 1]] } as const
+  const dismiss = {
+    kind: 'act',
+    request: 'd',
+    action: 'dismiss',
+    runs: [
+      [0, 0, 2],
+      [1, 0, 2],
+    ],
+  } as const
+  assert.deepEqual([group.send(replay), group.send(dismiss)], [{ changed: 1 }, { changed: 3 }])
   group.settle(group.lease(), ALL_FAILED)
-  assert.deepEqual(group.send(unpark), { replayed: 1, dismissed: 3 })
+  assert.deepEqual([group.send(replay), group.send(dismiss)], [{ changed: 1 }, { changed: 3 }])
   assert.equal(text(group.parked), '0@0', 'the repetition spares a record that was parked since')
 })
 
@@ -239,7 +248,7 @@ test('a parked record frees its key, and waits for it again when it is replayed'
   const group = keyed([7, 7, 7], { attemptsMax: 1 })
   group.settle(group.lease(), ALL_FAILED)
   const second = group.lease()
-  group.send({ kind: 'unpark', request: 'u', replay: 'all' })
+  group.send({ kind: 'act', request: 'u', action: 'replay', runs: [[0, 0, 1]] })
   assert.deepEqual(group.tryLease(), NONE)
   group.settle(second, ALL_DONE)
   assert.equal(text(group.lease()), '0@0')

@@ -237,7 +237,6 @@ for (const mode of ['queue', 'ordered'] as const)
       },
       { ...to, kind: 'settle', delivery, runs, release: [[1, 2, 1]], ...ALL_FAILED },
       { ...to, kind: 'act', action: 'park', runs: [[0, 0, 1]] },
-      { ...to, kind: 'unpark', replay: [], dismiss: [{ partition: 0, offset: 0 }] },
       { ...to, kind: 'stage', transaction: { producerId: 1, serial: 1 }, holder: 2, done: [[0, 0, 1]] },
       { kind: 'marker', transaction: { producerId: 1, serial: 1 }, isCommit: true },
       { ...to, kind: 'join', ...member },

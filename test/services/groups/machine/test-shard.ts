@@ -25,11 +25,7 @@ import type { ConsumerGroup } from '../../../../src/services/groups/machine/stat
 import type { OwnedPartition } from '../../../../src/services/groups/machine/views.ts'
 import { ENTRY_KIND, type Row } from '../../../../src/replication/replica/state-machine.ts'
 import type { MemberCommit } from '../../../../src/services/groups/port/groups.ts'
-import {
-  GROUP_RULES_LEVEL,
-  type GroupConfig,
-  type GroupMode,
-} from '../../../../src/services/groups/port/settings.ts'
+import { type GroupConfig, type GroupMode } from '../../../../src/services/groups/port/settings.ts'
 import type { RecordId } from '../../../../src/services/groups/port/status.ts'
 
 export const LEASE_MS = 30_000
@@ -86,13 +82,9 @@ export class TestShard {
   last!: AppliedEntry
   readonly #replica = new ShardMachine()
   readonly #index = new Map<string, Row>()
-  readonly #restartFrom: () => 'index' | 'checkpoint' | undefined = () => undefined
+  readonly #restartFrom: () => 'index' | 'checkpoint' | undefined
 
-  constructor(
-    restartFrom: () => 'index' | 'checkpoint' | undefined = () => 'index',
-    level: number = GROUP_RULES_LEVEL,
-  ) {
-    this.send({ kind: 'tick', level })
+  constructor(restartFrom: () => 'index' | 'checkpoint' | undefined = () => 'index') {
     this.#restartFrom = restartFrom
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { Shard } from '../../../../src/services/groups/coordinator/shard.ts'
-import { formerShardIndex, isPlacedByName, shardIndex } from '../../../../src/services/groups/placement.ts'
+import { shardIndex } from '../../../../src/services/groups/shard-router.ts'
 import type { Fetched, FetchRequest, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import type { GroupConfig, GroupMode } from '../../../../src/services/groups/port/settings.ts'
 import type { Selection } from '../../../../src/services/log/port/selection.ts'
@@ -34,10 +34,7 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
       for (const id of replicas) assert.ok(cluster.broker(id).node.router.reachesLeader(group))
   })
   const shards = cluster.broker(1).node.metadata.topic('_synod.groups')!.partitions
-  const index = isPlacedByName(cluster.broker(1).node.metadata.topic('_synod.groups')!)
-    ? shardIndex(ref.name, shards.length)
-    : formerShardIndex(topic.id, ref.name, shards.length)
-  const shardId = shards[index]!.group
+  const shardId = shards[shardIndex(ref.name, shards.length)]!.group
   const coordinator = () => cluster.others().find((id) => shard(id).isLeader)!
   const shard = (at: number = coordinator()): Shard => cluster.broker(at).node.registry.get(shardId, Shard)!
   const [gateway, third] = cluster.others(coordinator()) as [number, number]

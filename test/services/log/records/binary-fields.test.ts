@@ -43,6 +43,6 @@ test('a retry is a duplicate even if the case of its header names has changed', 
     assert.equal(machine.apply(dataAt(2, retry)).kind, 'duplicate')
     assert.deepEqual(committedBatch(retry, 0).records[0]?.headers, [['A-Z', 'Text']])
     const header = peekBatch(first)
-    assert.equal(contentChecksum(first, header), crc32(first.subarray(header.contentStart)), 'as at level 1')
+    assert.equal(contentChecksum(first, header), crc32(first.subarray(header.contentStart)))
   }
 })

@@ -371,9 +371,9 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
 test('the state after a finished replacement equals the state restored from its rows', () => {
   const { metadata, run } = formedMetadata()
   const store = storeId('f'.repeat(32))
-  const wish = { kind: 'replace-store', broker: brokerId(2), store } as const
-  run({ ...wish, kind: 'replaceStore' })
-  run({ kind: 'startOperation', requestId: 'r', startedAtMs: 0, wish })
+  const spec = { kind: 'replace-store', broker: brokerId(2), store } as const
+  run({ ...spec, kind: 'replaceStore' })
+  run({ kind: 'startOperation', requestId: 'r', startedAtMs: 0, spec })
   run({ kind: 'endOperation', operation: 'op1', state: 'done', atMs: 0 })
   assert.equal(metadata.broker(brokerId(2))?.store, store)
   run(createTopic({ name: 'a', partitions: [ids(1, 2, 3)] }))

@@ -32,8 +32,8 @@ function open(brokerCount = 5) {
   }
   let requestCount = 0
   run(createTopic({ name: 'a' }))
-  const start = (wish: OperationSpec, requestId = `r${++requestCount}`) =>
-    run({ kind: 'startOperation', requestId, startedAtMs: 1_000, wish })
+  const start = (spec: OperationSpec, requestId = `r${++requestCount}`) =>
+    run({ kind: 'startOperation', requestId, startedAtMs: 1_000, spec })
   const move = (...target: number[]) =>
     start({ kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target: ids(...target) })
   const record = (number: number, ...replicas: number[]) =>
@@ -85,9 +85,9 @@ test('a move to the same brokers in another order is done at once', () => {
 
 test('a request that comes twice starts one operation', () => {
   const { metadata, start } = open()
-  const wish = { kind: 'drain-broker', broker: brokerId(5) } as const
-  const first = start(wish, 'same')
-  const { events, outcome } = start(wish, 'same')
+  const spec = { kind: 'drain-broker', broker: brokerId(5) } as const
+  const first = start(spec, 'same')
+  const { events, outcome } = start(spec, 'same')
   assert.deepEqual([events, outcome], [[], first.outcome])
   assert.equal(metadata.operations().length, 1)
 })
@@ -100,9 +100,9 @@ test('a move is refused with a reason', () => {
   assert.equal(kindOf(move(1, 2, 5)), 'not-enough-brokers')
   run({ kind: 'alterTopic', name: 'a', requestId: 'r', config: { minInSync: 3 } })
   assert.equal(kindOf(move(1, 2)), 'invalid-config')
-  const wish = { kind: 'move-replicas', topic: 'a', partition: 0, target: ids(1, 2, 4) } as const
-  assert.equal(kindOf(start({ ...wish, topicId: 't9' })), 'topic-not-found')
-  assert.equal(kindOf(start({ ...wish, topicId: 't1', partition: 1 })), 'topic-not-found')
+  const spec = { kind: 'move-replicas', topic: 'a', partition: 0, target: ids(1, 2, 4) } as const
+  assert.equal(kindOf(start({ ...spec, topicId: 't9' })), 'topic-not-found')
+  assert.equal(kindOf(start({ ...spec, topicId: 't1', partition: 1 })), 'topic-not-found')
   assert.equal(kindOf(move(1, 2, 4)), 'running')
   assert.equal(kindOf(move(1, 2, 3)), 'reassignment-in-progress')
 })
@@ -179,8 +179,8 @@ test('a broker can leave only if others can take its replicas', () => {
 
 test('the last broker stays', () => {
   const { start } = open(1)
-  const wish = { kind: 'remove-broker', broker: brokerId(1), isForced: true } as const
-  assert.equal(kindOf(start(wish)), 'not-enough-brokers')
+  const spec = { kind: 'remove-broker', broker: brokerId(1), isForced: true } as const
+  assert.equal(kindOf(start(spec)), 'not-enough-brokers')
 })
 
 test('a removal takes over from a drain, and only one of each works on a broker', () => {
@@ -257,7 +257,6 @@ test('a partition that the controller finds with fewer replicas remembers how ma
     number: 1_001,
     replicas: ids(3),
     atMs: 0,
-    keepsFactor: true,
   })
   assert.deepEqual([placement().replicas, placement().replicationFactor], [[3], 3])
 })

@@ -33,7 +33,7 @@ function reread(tables: Tables): Tables {
 
 test('each kind of row comes back as it was encoded', () => {
   const tables = new Tables()
-  const cluster = { ...tables.cluster, clusterId: 'c', level: 2, nextGroup: 2 ** 32 }
+  const cluster = { ...tables.cluster, clusterId: 'c', nextGroup: 2 ** 32 }
   const broker = member(65_535, 'draining')
   const former = { number: 2 ** 40, requestId: 'r', topicId: topicId('t1'), created: true }
   tables.cluster = cluster

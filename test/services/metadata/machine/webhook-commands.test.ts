@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeProposal, type CommandOf } from '../../../../src/services/metadata/machine/commands.ts'
+import { type CommandOf } from '../../../../src/services/metadata/machine/commands.ts'
 import { createTopic, formedMetadata, restoreFrom } from '../command-arbitrary.ts'
 
 function put(webhook: string, owner = 'ada', topicId = 't1'): CommandOf<'putWebhook'> {
@@ -28,8 +28,4 @@ test('a webhook survives a checkpoint, but not its topic, and no late command re
   run(createTopic({ name: 'a', requestId: 'again' }))
   assert.equal(run(put('shop')).outcome.kind, 'rejected')
   assert.equal(metadata.webhooks.size, 0)
-})
-
-test('webhooks need feature level 3', () => {
-  assert.throws(() => encodeProposal(put('shop'), 2), { code: 'upgrade-unfinished' })
 })

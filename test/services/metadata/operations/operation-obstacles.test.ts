@@ -9,12 +9,12 @@ import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 
 /** Brokers 1 to 4, a partition on the first three, and a running operation. */
 function changing(
-  wish: OperationSpec,
+  spec: OperationSpec,
   { before = [], after = [] }: Partial<Record<'before' | 'after', MetadataCommand[]>> = {},
   { operation = 'op1', full = [] }: { operation?: string; full?: readonly number[] } = {},
 ) {
   const metadata = new Metadata()
-  const start: MetadataCommand = { kind: 'startOperation', requestId: 'r', startedAtMs: 0, wish }
+  const start: MetadataCommand = { kind: 'startOperation', requestId: 'r', startedAtMs: 0, spec }
   const topic = createTopic({ name: 'a', partitions: [[1, 2, 3]] })
   const commands = [...formed(4), topic, ...before, start, ...after]
   for (const [place, command] of commands.entries()) metadata.apply(commandAt(place + 1, command))
@@ -68,8 +68,8 @@ test('a replica on its way waits for the broker that it goes to', () => {
 
 test('a broker that leaves waits for a replica that is on its way to it', () => {
   const target = [1, 2, 4].map(brokerId)
-  const wish = { kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target } as const
-  const before: MetadataCommand[] = [{ kind: 'startOperation', requestId: 'before', startedAtMs: 0, wish }]
+  const spec = { kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target } as const
+  const before: MetadataCommand[] = [{ kind: 'startOperation', requestId: 'before', startedAtMs: 0, spec }]
   const why = changing({ kind: 'drain-broker', broker: brokerId(4) }, { before }, { operation: 'op2' })
   assert.equal(why(), undefined)
   assert.match(why(4) ?? '', /goes to broker 4, which is not alive\. Start it, or cancel that move: .*op1/)

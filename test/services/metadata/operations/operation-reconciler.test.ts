@@ -55,9 +55,9 @@ class FakeCluster {
     return applied
   }
 
-  start(wish: OperationSpec): void {
+  start(spec: OperationSpec): void {
     const requestId = `r${++this.#requests}`
-    const { outcome } = this.run({ kind: 'startOperation', requestId, startedAtMs: 0, wish })
+    const { outcome } = this.run({ kind: 'startOperation', requestId, startedAtMs: 0, spec })
     assert.equal(outcome.kind, 'done', JSON.stringify(outcome))
   }
 

@@ -1,4 +1,4 @@
-// The commands for Kafka's groups, which address a group by its name. All need `KAFKA_GROUPS_LEVEL`.
+// The commands for Kafka's groups, which address a group by its name.
 import type { TransactionRef } from '../../../log/port/transaction.ts'
 import type {
   ClassicJoin,

@@ -4,7 +4,6 @@ import type { Row } from '../../../../replication/replica/state-machine.ts'
 import { Participation, participationError } from '../../../log/port/participation.ts'
 import type { TransactionRef } from '../../../log/port/transaction.ts'
 import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../../port/kafka.ts'
-import { GROUP_RULES_LEVEL } from '../../port/settings.ts'
 import type { RecordId } from '../../port/status.ts'
 import type {
   MarkerCommand,
@@ -135,8 +134,7 @@ export class Staging {
   }
 
   mark({ transaction, isCommit }: MarkerCommand): void {
-    // Nothing is staged below this level, and a copy of the state could not carry the row.
-    if (this.#state.level >= GROUP_RULES_LEVEL) this.#transactions.mark({ ...transaction, isCommit })
+    this.#transactions.mark({ ...transaction, isCommit })
   }
 
   /** Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on. */
@@ -157,8 +155,6 @@ export class Staging {
   }
 
   #refusal(transaction: TransactionRef): ShardRefusal | undefined {
-    if (this.#state.level < GROUP_RULES_LEVEL)
-      return { error: 'transaction-busy', detail: 'The shard of the group is still finishing an upgrade.' }
     const error = this.#transactions.refusal(transaction)
     return error && { error, detail: participationError(error).message }
   }

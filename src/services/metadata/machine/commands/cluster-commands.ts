@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { SynodError } from '../../../../base/errors.ts'
-import { unsupportedLevel, type LevelRange } from '../../../../base/feature-level.ts'
+import { unsupportedLevel } from '../../../../base/feature-level.ts'
 import { BROKERS_PER_CLUSTER_MAX, CLUSTER_NAME, type BrokerId } from '../../../../base/ids.ts'
 import type { BrokerInfo, Member } from '../../../../base/topic.ts'
 import { doneWith, IGNORED, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
@@ -15,7 +15,6 @@ const featureLevel = z.int().min(1)
 /** The first command. The level rises to the highest common one as soon as all founders have registered. */
 const formCluster = defineCommand({
   kind: 'formCluster',
-  level: 1,
   fields: {
     clusterId: z.string().min(1).max(64),
     level: featureLevel.optional(),
@@ -30,7 +29,6 @@ const formCluster = defineCommand({
 
 const renameCluster = defineCommand({
   kind: 'renameCluster',
-  level: 3,
   effect: 'idempotent',
   needs: 'admin',
   fields: { name: z.string().regex(CLUSTER_NAME) },
@@ -42,7 +40,6 @@ const renameCluster = defineCommand({
 
 const raiseLevel = defineCommand({
   kind: 'raiseLevel',
-  level: 1,
   effect: 'idempotent',
   needs: 'operate',
   requestKind: 'finishUpgrade',
@@ -55,12 +52,12 @@ const raiseLevel = defineCommand({
     const common = commonLevel(brokers)
     if (common > metadata.level) return { level: common }
     // If only some brokers were upgraded, request their level: the rejection then names the others.
-    return { level: Math.max(...brokers.map((broker) => levelsOf(broker).max)) }
+    return { level: Math.max(...brokers.map((broker) => broker.levels.max)) }
   },
   // Support is checked here, because a downgraded broker may register between the proposal and its slot.
   apply({ level }, tables) {
     if (level <= tables.cluster.level) return IGNORED
-    const older = tables.members.allPresent().filter((member) => levelsOf(member).max < level)
+    const older = tables.members.allPresent().filter((member) => member.levels.max < level)
     if (older.length > 0)
       return rejectWith({
         code: 'upgrade-unfinished',
@@ -75,7 +72,6 @@ const raiseLevel = defineCommand({
 /** Sent at every start of a broker. */
 const registerBroker = defineCommand({
   kind: 'registerBroker',
-  level: 1,
   effect: 'idempotent',
   fields: {
     broker: z.strictObject({
@@ -86,7 +82,7 @@ const registerBroker = defineCommand({
       internalPort: z.int().min(1).max(65_535),
       failureDomain: z.string().max(255),
       version: z.string().max(64),
-      levels: z.strictObject({ min: featureLevel, max: featureLevel }).optional(),
+      levels: z.strictObject({ min: featureLevel, max: featureLevel }),
     }),
   },
   apply({ broker }, tables) {
@@ -102,10 +98,9 @@ const registerBroker = defineCommand({
   },
 })
 
-/** Apart from the registration, which must succeed before the cluster has this level. Without `address`, the broker has no such port. */
+/** A broker knows this address only once its port is open. Without `address`, the broker has no such port. */
 const advertiseKafka = defineCommand({
   kind: 'advertiseKafka',
-  level: 3,
   effect: 'idempotent',
   fields: {
     broker: FIELD.broker,
@@ -127,7 +122,6 @@ const advertiseKafka = defineCommand({
  */
 const replaceStore = defineCommand({
   kind: 'replaceStore',
-  level: 1,
   effect: 'idempotent',
   fields: { broker: FIELD.broker, store: FIELD.store.in },
   apply({ broker, store }, tables) {
@@ -141,7 +135,6 @@ const replaceStore = defineCommand({
 /** Lets a drained broker receive replicas again. */
 const activateBroker = defineCommand({
   kind: 'activateBroker',
-  level: 1,
   effect: 'idempotent',
   needs: 'operate',
   fields: { broker: FIELD.broker },
@@ -165,13 +158,9 @@ export const CLUSTER_COMMANDS = [
   activateBroker,
 ]
 
-function levelsOf(broker: BrokerInfo): LevelRange {
-  return broker.levels ?? { min: 1, max: 1 }
-}
-
 /** The highest feature level that all these brokers support. */
 export function commonLevel(brokers: readonly BrokerInfo[]): number {
-  return Math.min(...brokers.map((broker) => levelsOf(broker).max))
+  return Math.min(...brokers.map((broker) => broker.levels.max))
 }
 
 /**
@@ -187,7 +176,7 @@ function registrationProblem(broker: BrokerInfo, { members, cluster }: Tables): 
       hint: 'Start it with an empty data folder to join again as a new broker.',
       facts: { removed: true },
     }
-  const supported = levelsOf(broker)
+  const supported = broker.levels
   if (cluster.level < supported.min || cluster.level > supported.max) {
     const detail = unsupportedLevel(cluster.level, supported).message
     return { code: 'internal', detail, facts: { incompatible: true } }
@@ -210,8 +199,8 @@ export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
     a.internalHost === b.internalHost &&
     a.internalPort === b.internalPort &&
     a.failureDomain === b.failureDomain &&
-    a.levels?.min === b.levels?.min &&
-    a.levels?.max === b.levels?.max &&
+    a.levels.min === b.levels.min &&
+    a.levels.max === b.levels.max &&
     a.version === b.version &&
     a.pendingStore === b.pendingStore
   )

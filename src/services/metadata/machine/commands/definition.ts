@@ -9,9 +9,6 @@ import type { CallEffect } from '../../../../replication/routing/call.ts'
 import type { CommandProblem, MetadataApplied } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
 
-/** From this level on, partitions remember their replication factor, and operations restore and rebalance replicas. */
-export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 3
-
 const whole = z.int().min(0)
 const broker = z.int().min(1).max(0xffff).transform(brokerId)
 
@@ -31,15 +28,8 @@ export const FIELD = {
   requestId: z.string().min(1).max(64),
   /** The first replica is the preferred leader. */
   replicas: z.array(broker).min(1).max(REPLICATION_FACTOR_MAX).readonly(),
-  /** The partitions remember how many replicas they had. */
-  keepsFactor: z.literal(true).optional(),
   issuerName: z.string().regex(ISSUER_NAME),
   issuerVersion: z.string().max(64),
-}
-
-/** An `atLevel` that omits `keepsFactor` while some brokers cannot read it. */
-export function keepsFactorAt(_command: unknown, level: number): { readonly keepsFactor?: undefined } {
-  return level < REPLICATION_FACTOR_LEVEL ? { keepsFactor: undefined } : {}
 }
 
 const author = z.strictObject({
@@ -115,8 +105,8 @@ export function defineCommand<
   RequestKind extends string = Kind,
 >(definition: {
   readonly kind: Kind
-  /** The feature level that introduced the command. */
-  readonly level: FeatureLevel
+  /** The feature level that introduced the command, if it is not the first. */
+  readonly level?: FeatureLevel
   /** Lets brokers request the command, and says whether they may repeat a request whose response was lost. */
   readonly effect?: Effect
   /** Lets brokers request the command for a client, who must have this right when the command is applied. */
@@ -144,7 +134,7 @@ export function defineCommand<
   type Command = Tagged<Kind, Body<Shape>>
   const {
     kind,
-    level,
+    level = 1,
     effect,
     needs,
     requestKind = kind,

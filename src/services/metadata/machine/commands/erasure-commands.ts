@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import type { FeatureLevel } from '../../../../base/feature-level.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../../base/topic.ts'
 import { ANONYMOUS } from '../../../access/principal.ts'
 import { ERASED_KEYS_MAX } from '../../port/operation.ts'
@@ -7,7 +6,6 @@ import { doneWith, IGNORED, rejectWith, type CommandProblem } from '../outcomes.
 import type { ErasureScope } from '../tables/operation-table.ts'
 import { defineCommand, FIELD } from './definition.ts'
 
-export const ERASURE_LEVEL: FeatureLevel = 3
 /** Erasures wait for every broker. They must leave room for the operations that replace a lost one. */
 const ERASURES_MAX = 200
 export const ERASURES_PER_CALLER_MAX = 50
@@ -26,7 +24,6 @@ const ERASURE = {
 /** It names groups, so it cannot affect a newer topic of the same name. */
 const startErasure = defineCommand({
   kind: 'startErasure',
-  level: ERASURE_LEVEL,
   effect: 'idempotent',
   needs: 'manage',
   fields: { ...ERASURE, startedAtMs: FIELD.whole },
@@ -51,7 +48,6 @@ const startErasure = defineCommand({
 /** Only the controller knows how far an erasure is and what it waits for. This lets every broker show that. */
 const reportErasure = defineCommand({
   kind: 'reportErasure',
-  level: ERASURE_LEVEL,
   fields: {
     operation: FIELD.operation,
     stepsDone: FIELD.whole,

@@ -1,20 +1,10 @@
 import { z } from 'zod'
-import { requireLevel } from '../../../../base/errors.ts'
 import { GRANTS_MAX } from '../../../access/grants.ts'
-import {
-  ALGORITHMS,
-  BLOCKED_MAX,
-  ISSUERS_MAX,
-  RULES_MAX,
-  type Algorithm,
-  type Issuer,
-} from '../../../access/issuers.ts'
+import { ALGORITHMS, BLOCKED_MAX, ISSUERS_MAX, RULES_MAX, type Issuer } from '../../../access/issuers.ts'
 import { RULE_GRANT } from '../../../access/rules.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { defineCommand, FIELD } from './definition.ts'
-import { ACCESS_CHANGE, checkGrantsAt, storedLimits } from './key-commands.ts'
-
-const LEVEL_2_ALGORITHMS: readonly Algorithm[] = ['ES256', 'EdDSA', 'Ed25519', 'RS256', 'PS256']
+import { ACCESS_CHANGE, storedLimits } from './key-commands.ts'
 
 const grants = z.array(z.string().regex(RULE_GRANT)).max(GRANTS_MAX).readonly().optional()
 const rule = z.strictObject({
@@ -61,18 +51,6 @@ const putIssuer = defineCommand({
   kind: 'putIssuer',
   ...ACCESS_CHANGE,
   fields: { issuer: storedIssuer, ifVersion: FIELD.issuerVersion.optional() },
-  atLevel({ issuer }, level) {
-    for (const { grants = [], within = [] } of issuer.rules) checkGrantsAt(level, [...grants, ...within])
-    if (issuer.kind !== 'jwt') return {}
-    if (typeof issuer.audience !== 'string') requireLevel(level, 3, 'A list of audiences')
-    for (const field of ['audienceClaim', 'subjectClaim', 'login'] as const)
-      if (issuer[field] !== undefined) requireLevel(level, 3, `The field ${field}`)
-    const newer = issuer.algorithms.find((algorithm) => !LEVEL_2_ALGORITHMS.includes(algorithm))
-    if (level >= 3 || newer === undefined) return {}
-    // The default is all algorithms, which means those that every broker knows.
-    if (issuer.algorithms.length < ALGORITHMS.length) requireLevel(level, 3, `The algorithm ${newer}`)
-    return { issuer: { ...issuer, algorithms: LEVEL_2_ALGORITHMS } }
-  },
   apply({ issuer, ifVersion }, { access }) {
     const before = access.issuerTable.get(issuer.name)
     const others = access.issuers().filter((other) => other !== before)

@@ -1,16 +1,12 @@
 import { z } from 'zod'
-import { requireLevel } from '../../../../base/errors.ts'
-import { GRANT, GRANTS_MAX, isEncodedGroupGrant, isKeyGrant, type Grant } from '../../../access/grants.ts'
+import { GRANT, GRANTS_MAX } from '../../../access/grants.ts'
 import { KEY_ID, KEYS_MAX, type Key, type KeyChange } from '../../../access/keys.ts'
 import { ANONYMOUS, KEY_NAME, type Limits } from '../../../access/principal.ts'
 import { doneWith, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { defineCommand, FIELD } from './definition.ts'
 
 /** What the commands for keys and issuers have in common. A repeated request could undo a revocation. */
-export const ACCESS_CHANGE = { level: 2, effect: 'not-idempotent', needs: 'admin' } as const
-
-/** From this level on, a new key has verifiers for SCRAM. */
-export const SCRAM_LEVEL = 3
+export const ACCESS_CHANGE = { effect: 'not-idempotent', needs: 'admin' } as const
 
 const { whole } = FIELD
 const keyId = z.string().regex(KEY_ID)
@@ -20,13 +16,6 @@ const keyGrants = z.array(z.string().regex(GRANT)).max(GRANTS_MAX).readonly()
 export function storedLimits<Value extends z.ZodType>(value: Value) {
   const rates = { requestsPerSecond: value, produceBytesPerSecond: value, readBytesPerSecond: value }
   return z.strictObject({ ...rates, streams: value, partitions: value }).partial()
-}
-
-/** Brokers below level 3 cannot read a key grant. Errors: 'upgrade-unfinished'. */
-export function checkGrantsAt(level: number, grants: readonly Grant[] = []): Record<string, never> {
-  if (grants.some(isKeyGrant)) requireLevel(level, 3, 'A grant for record keys')
-  if (grants.some(isEncodedGroupGrant)) requireLevel(level, 3, 'A grant with a percent-encoded group')
-  return {}
 }
 
 const TOO_MANY_KEYS: CommandProblem = {
@@ -50,10 +39,6 @@ const createKey = defineCommand({
   kind: 'createKey',
   ...ACCESS_CHANGE,
   fields: { key: storedKey },
-  atLevel({ key }, level) {
-    if (key.scram !== undefined) requireLevel(level, SCRAM_LEVEL, 'A key for SCRAM')
-    return checkGrantsAt(level, key.grants)
-  },
   apply({ key }, { access }) {
     if (access.key(key.id) !== undefined)
       return rejectWith({ code: 'internal', detail: `The key id ${key.id} is taken.` })
@@ -79,7 +64,6 @@ const alterKey = defineCommand({
       })
       .partial(),
   },
-  atLevel: ({ change }, level) => checkGrantsAt(level, change.grants),
   apply({ id, ifRevision, change }, { access }) {
     const key = access.key(id)
     if (key === undefined) return missing(id)
@@ -126,7 +110,6 @@ const revokeKey = defineCommand({
 const restoreKeys = defineCommand({
   kind: 'restoreKeys',
   ...ACCESS_CHANGE,
-  level: 3,
   fields: { keys: z.array(storedKey.extend({ hash: storedKey.shape.hash.or(z.literal('')) })).readonly() },
   apply({ keys }, { access }) {
     // The anonymous entry is in the table only if it was altered.

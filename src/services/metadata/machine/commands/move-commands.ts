@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { requireLevel } from '../../../../base/errors.ts'
 import { REPLICATION_FACTOR_MAX, type PartitionPlacement } from '../../../../base/topic.ts'
 import {
   beginChange,
@@ -13,7 +12,7 @@ import {
 import type { OperationSubject } from '../../port/operation.ts'
 import { doneWith, IGNORED } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
-import { defineCommand, FIELD, keepsFactorAt, REPLICATION_FACTOR_LEVEL } from './definition.ts'
+import { defineCommand, FIELD } from './definition.ts'
 import { countReplaced } from './replacement-commands.ts'
 
 // The steps by which the controller moves one partition. It repeats them freely, so a late one is ignored.
@@ -26,15 +25,12 @@ const { group, whole, replicas } = FIELD
 /** Starts to move one partition for an operation that plans its own moves, if the partition is still in `configuration`. */
 const changeReplicas = defineCommand({
   kind: 'changeReplicas',
-  level: 1,
   fields: {
     operation: FIELD.operation,
     group,
     configuration: whole,
     target: replicas,
-    keepsFactor: FIELD.keepsFactor,
   },
-  atLevel: keepsFactorAt,
   apply(command, tables) {
     const found = tables.topics.partition(command.group)
     if (found === undefined || tables.operations.find(command.operation)?.state !== 'running') return IGNORED
@@ -42,7 +38,7 @@ const changeReplicas = defineCommand({
     if (placement.change !== undefined || placement.configuration !== command.configuration) return IGNORED
     const added = command.target.filter((broker) => !placement.replicas.includes(broker))
     if (added.some((broker) => tables.members.get(broker)?.membership !== 'active')) return IGNORED
-    const isShrinking = command.keepsFactor === true && command.target.length < placement.replicas.length
+    const isShrinking = command.target.length < placement.replicas.length
     const before = isShrinking ? rememberFactor(placement) : placement
     const after = beginChange(before, command.operation, command.target)
     if (after.change === undefined) countStep(command.operation, tables)
@@ -53,12 +49,7 @@ const changeReplicas = defineCommand({
 /** Gives up a move whose new broker is down, so that another can be chosen. With `reverts`, also one that is switching. */
 const abandonChange = defineCommand({
   kind: 'abandonChange',
-  level: 1,
   fields: { operation: FIELD.operation, group, reverts: z.literal(true).optional() },
-  atLevel({ reverts }, level) {
-    if (reverts === true) requireLevel(level, REPLICATION_FACTOR_LEVEL, 'Reverting a planned move')
-    return {}
-  },
   apply(command, tables) {
     const placement = tables.topics.partition(command.group)?.placement
     if (placement?.change?.operation !== command.operation) return IGNORED
@@ -73,7 +64,6 @@ const abandonChange = defineCommand({
 /** The new replicas have caught up. From now on the controller may ask the leader to reconfigure. */
 const switchReplicas = defineCommand({
   kind: 'switchReplicas',
-  level: 1,
   fields: { operation: FIELD.operation, group },
   apply(command, tables) {
     const placement = tables.topics.partition(command.group)?.placement
@@ -88,7 +78,6 @@ const switchReplicas = defineCommand({
 /** A leader was elected in configuration `number`. */
 const recordElected = defineCommand({
   kind: 'recordConfiguration',
-  level: 1,
   fields: {
     group,
     number: whole,
@@ -96,9 +85,7 @@ const recordElected = defineCommand({
     // In the order of `replicas`. Without it, the voters have their registered stores.
     stores: z.array(FIELD.store).max(REPLICATION_FACTOR_MAX).readonly().optional(),
     atMs: whole,
-    keepsFactor: FIELD.keepsFactor,
   },
-  atLevel: keepsFactorAt,
   apply(command, tables) {
     const placement = tables.topics.partition(command.group)?.placement
     if (placement === undefined || command.number <= placement.configuration) return IGNORED
@@ -110,7 +97,7 @@ const recordElected = defineCommand({
         ? command.replicas.map((broker, index) => ({ broker, store: stores[index]! }))
         : undefined
     // The controller may see the result of an unsafe recovery before that records it.
-    const isShrunk = command.keepsFactor === true && command.replicas.length < placement.replicas.length
+    const isShrunk = command.replicas.length < placement.replicas.length
     const after = recordConfiguration(
       isShrunk ? rememberFactor(placement) : placement,
       command.number,

@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { requireLevel } from '../../../../base/errors.ts'
 import { beginChange, cancelChange, forgetFactor, sameBrokers } from '../../placement/placement-change.ts'
 import type { Operation } from '../../port/operation.ts'
 import { doneWith, IGNORED, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
@@ -7,13 +6,7 @@ import { isReplacement } from '../store-replacement.ts'
 import type { MemberTable } from '../tables/member-table.ts'
 import { OPERATIONS_RUNNING_MAX } from '../tables/operation-table.ts'
 import type { OperationStart, Tables } from '../tables/tables.ts'
-import {
-  defineCommand,
-  FIELD,
-  OPERATION_SPEC,
-  REPLICATION_FACTOR_LEVEL,
-  type OperationSpec,
-} from './definition.ts'
+import { defineCommand, FIELD, OPERATION_SPEC, type OperationSpec } from './definition.ts'
 import { MOVE_STEPS } from './move-commands.ts'
 import { inProgress, leavingProblem, noBroker, targetProblem } from './operation-checks.ts'
 import { endReplacement, isWanted, startReplacement } from './replacement-commands.ts'
@@ -21,20 +14,14 @@ import { topicGone } from './topic-checks.ts'
 
 const startOperation = defineCommand({
   kind: 'startOperation',
-  level: 1,
   effect: 'idempotent',
   needs: 'operate',
-  // `wish` is the operation's specification. Logs and other brokers depend on that name.
-  fields: { requestId: FIELD.requestId, startedAtMs: FIELD.whole, wish: OPERATION_SPEC },
-  prepare(request: { readonly requestId: string; readonly wish: OperationSpec }, controller) {
-    controller.admit(request.wish)
+  fields: { requestId: FIELD.requestId, startedAtMs: FIELD.whole, spec: OPERATION_SPEC },
+  prepare(request: { readonly requestId: string; readonly spec: OperationSpec }, controller) {
+    controller.admit(request.spec)
     return { ...request, startedAtMs: controller.wallMs() }
   },
-  atLevel({ wish: spec }, level) {
-    if ('steps' in spec) requireLevel(level, REPLICATION_FACTOR_LEVEL, `The operation ${spec.kind}`)
-    return {}
-  },
-  apply({ wish: spec, ...start }, tables) {
+  apply({ spec, ...start }, tables) {
     const { operations } = tables
     const before = operations.startedBy(start.requestId)
     if (before !== undefined) return doneWith({ operation: before.id })
@@ -51,7 +38,6 @@ const startOperation = defineCommand({
 
 const cancelOperation = defineCommand({
   kind: 'cancelOperation',
-  level: 1,
   effect: 'idempotent',
   needs: 'operate',
   fields: { operation: FIELD.operation, atMs: FIELD.whole },
@@ -95,7 +81,6 @@ const cancelOperation = defineCommand({
 
 const endOperation = defineCommand({
   kind: 'endOperation',
-  level: 1,
   fields: {
     operation: FIELD.operation,
     state: z.enum(['done', 'failed']),

@@ -12,7 +12,7 @@ import {
 import type { MemberTable } from '../tables/member-table.ts'
 import type { OperationEnd } from '../tables/operation-table.ts'
 import type { OperationStart, Tables } from '../tables/tables.ts'
-import { defineCommand, FIELD, keepsFactorAt } from './definition.ts'
+import { defineCommand, FIELD } from './definition.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
 
 /** The most groups in one `recoverUnsafely` command. */
@@ -24,7 +24,6 @@ export const RECOVERED_GROUPS_MAX = 1_000
  */
 const recoverUnsafely = defineCommand({
   kind: 'recoverUnsafely',
-  level: 1,
   effect: 'idempotent',
   fields: {
     requestId: FIELD.requestId,
@@ -37,10 +36,8 @@ const recoverUnsafely = defineCommand({
     groupCount: FIELD.whole,
     note: z.string().max(1_000),
     isLast: z.boolean(),
-    keepsFactor: FIELD.keepsFactor,
     atMs: FIELD.whole,
   },
-  atLevel: keepsFactorAt,
   apply(command, tables) {
     const { topics, operations } = tables
     const { broker, store, atMs, requestId, groupCount } = command
@@ -58,7 +55,7 @@ const recoverUnsafely = defineCommand({
       if (moving?.subject.kind === 'move-replicas' && moving.state === 'running')
         operations.end(moving.id, { state: 'failed', atMs, problem: `Broker ${broker} goes on alone.` })
       const alone = {
-        ...(command.keepsFactor === true ? rememberFactor(placement) : placement),
+        ...rememberFactor(placement),
         replicas: [broker],
         configuration,
         voters: [{ broker, store }],

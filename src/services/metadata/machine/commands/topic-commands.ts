@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Author } from '../../../access/principal.ts'
-import { configError, requireLevel, SynodError } from '../../../../base/errors.ts'
+import { configError, SynodError } from '../../../../base/errors.ts'
 import { groupId, topicId } from '../../../../base/ids.ts'
 import { describeDifferences } from '../../../../base/settings.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
@@ -56,7 +56,6 @@ interface TopicRequest {
 
 const createTopic = defineCommand({
   kind: 'createTopic',
-  level: 1,
   effect: 'idempotent',
   needs: 'manage',
   fields: {
@@ -95,8 +94,7 @@ const createTopic = defineCommand({
     }
     return { name, requestId: request.requestId, createdAtMs: controller.wallMs(), partitions, config, asked }
   },
-  atLevel({ name, config, asked }, level) {
-    if (name.startsWith('_')) requireLevel(level, 2, 'A topic name that begins with an underscore')
+  atLevel({ config, asked }, level) {
     return { asked: { ...asked, config: settingsAt(level, asked.config) }, config: settingsAt(level, config) }
   },
   problem: creationProblem,
@@ -123,7 +121,6 @@ const createTopic = defineCommand({
 
 const alterTopic = defineCommand({
   kind: 'alterTopic',
-  level: 1,
   effect: 'idempotent',
   needs: 'manage',
   fields: {
@@ -192,7 +189,6 @@ const alterTopic = defineCommand({
 
 const deleteTopic = defineCommand({
   kind: 'deleteTopic',
-  level: 1,
   // A repeated request could hit a new topic of the same name.
   effect: 'not-idempotent',
   needs: 'manage',

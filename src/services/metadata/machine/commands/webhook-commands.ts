@@ -6,7 +6,7 @@ import { defineCommand, FIELD } from './definition.ts'
 import { topicGone } from './topic-checks.ts'
 
 /** A repetition could undo a later change, so brokers send each request once. */
-const CHANGE = { level: 3, effect: 'not-idempotent' } as const
+const CHANGE = { effect: 'not-idempotent' } as const
 /** `name` is the topic, because the check of the author looks there. */
 const target = { name: z.string(), topicId: FIELD.topicId, webhook: z.string() }
 const rotation = { secret: z.string(), atMs: FIELD.whole, graceMs: FIELD.whole }
