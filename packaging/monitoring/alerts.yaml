@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is fenced and does not vote.'
           runbook: 'Run `synod doctor`, which says whether to restart the broker or to wait.'
+      - alert: SynodBackgroundWorkStuck
+        expr: synod_condition{name=~"background-work-waiting|background-work-failing"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Background work of {{ $labels.instance }} makes no progress.'
+          runbook: 'Run `synod doctor`, which names the work and what it waits for.'
       - alert: SynodDiskSlow
         expr: synod_condition{name=~"disk-slow"} > 0
         for: 5m

@@ -7,6 +7,7 @@ import type { Metrics } from '../base/observability/metrics.ts'
 import type { Stages } from '../base/observability/stages.ts'
 import { Traffic } from '../base/observability/traffic.ts'
 import type { Pool } from '../base/pools/pool.ts'
+import { Chores } from '../base/time/chore.ts'
 import type { Clock } from '../base/time/clock.ts'
 import { ClusterTime } from '../consensus/detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../consensus/detector/detector.ts'
@@ -76,6 +77,7 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   readonly consistencyChecks: ConsistencyChecks
   readonly router: Router
   readonly conditions: Conditions
+  readonly chores: Chores
   readonly traffic: Traffic
   /** Stops the broker. */
   readonly fatal: (error: unknown) => void
@@ -111,7 +113,7 @@ export function buildNode<Meta extends Placements>(
   const wallMs = () => time.nowMs()
   const conditions = new Conditions(logger, () => clock.nowMs())
   const given = { store, transport, clock, bootId, newId, logger, stages, metadata, fatal }
-  const shared = { ...given, registry, time, conditions }
+  const shared = { ...given, registry, time, conditions, chores: new Chores(clock, conditions, logger) }
 
   const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }

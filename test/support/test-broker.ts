@@ -23,6 +23,7 @@ import {
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { TestTransport, type MemoryNetwork } from './memory/network.ts'
+import { isBugInChore } from './chores.ts'
 import { MemorySockets, portOf } from './memory/sockets.ts'
 import { PausableKeyValue } from './memory/pausable-key-value.ts'
 import type { VirtualClock } from './virtual-clock.ts'
@@ -200,7 +201,11 @@ export class TestBroker {
       debug: () => {},
       info,
       warn,
-      error: warn,
+      error: (facts, message) => {
+        // A broker survives a bug in its background work, but a test must not.
+        if (isBugInChore(facts)) this.failures.push(facts['error'])
+        warn(facts, message)
+      },
       child: () => logger,
     }
     return logger

@@ -49,6 +49,17 @@ export const CONDITIONS = {
     advice: 'No record is lost. Remove the cause, and they are appended: synod schedule list TOPIC',
     ended: 'This broker no longer has due schedules that wait.',
   },
+  'background-work-waiting': {
+    level: 'warning',
+    advice: 'No record is lost. Remove the cause, and the work goes on by itself.',
+    ended: 'This broker no longer has background work that waits.',
+  },
+  'background-work-failing': {
+    level: 'problem',
+    advice:
+      "Search the broker's log for 'Background work failed', and check its disk. If the disk is sound, report a bug.",
+    ended: 'This broker no longer has background work that fails.',
+  },
   'disk-slow': {
     level: 'warning',
     advice: 'Check the disk, its quota of operations, and other programs that use it.',

@@ -1,7 +1,7 @@
 import { ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
+import type { Chore } from '../../base/time/chore.ts'
 import { sleep } from '../../base/time/clock.ts'
-import { Ticker } from '../../base/time/ticker.ts'
 import type { Node } from '../../replication/node.ts'
 import { clocksDisagree } from './due-times.ts'
 import { dropSchedules, fire, FIRING_COUNT_MAX, SCHEDULE_CHANGED, type FiringParts } from './firing.ts'
@@ -15,130 +15,141 @@ const TOPICS_AT_ONCE = 16
 const GROWTH = 8
 
 export interface SchedulerParts extends FiringParts {
-  readonly node: Pick<Node, 'clock' | 'time' | 'metadata' | 'fatal'>
+  readonly node: Pick<Node, 'clock' | 'time' | 'metadata' | 'chores'>
   readonly catchUp: () => Promise<void>
   readonly appended: (latenessMs: number) => void
 }
 
-/** A topic whose last attempts did not all succeed. */
-interface Backoff {
-  readonly countMax: number
-  /** Undefined unless the last one failed. */
-  readonly problem?: string
-  readonly pauseMs: number
-  /** Monotonic. */
-  readonly retryAtMs: number
+/** The firing of one topic, while its schedules are due. */
+interface Firing {
+  readonly chore: Chore
+  countMax: number
 }
 
 /** Decides when the leader of a shard fires the schedules of each topic. A topic has one attempt at a time, which keeps its order. */
 export class Scheduler {
   readonly #parts: SchedulerParts
-  readonly #ticker: Ticker
-  readonly #running = new Set<GroupId>()
-  readonly #backoffs = new Map<GroupId, Backoff>()
+  readonly #planning: Chore
+  readonly #firings = new Map<GroupId, Firing>()
   #isLoaded = false
 
   constructor(parts: SchedulerParts) {
-    const { clock, fatal } = parts.node
     this.#parts = parts
-    this.#ticker = new Ticker(clock, Infinity, () => this.#startAttempts())
-    this.#load().catch(fatal)
+    this.#planning = parts.node.chores.add({
+      subject: () => 'The loading of schedules',
+      run: () => (this.#isLoaded ? this.#startAttempts() : this.#load()),
+      pauseMs: RETRY_MS,
+    })
+    this.wake()
   }
 
   /** Call it after the table has changed. */
   wake(): void {
-    if (this.#isLoaded) this.#ticker.runNow()
+    this.#planning.wake()
   }
 
   stop(): void {
-    this.#ticker.stop()
+    this.#planning.stop()
+    for (const topic of this.#firings.keys()) this.#endFiring(topic)
   }
 
   /** Why due schedules of the topic wait. */
   problemOf(topic: GroupId): string | undefined {
     const { earliestMs, latestMs, nowMs } = this.#parts.node.time.agreed()
     const dueMs = this.#parts.shard.table.nextDueMs(topic)
-    if (dueMs <= earliestMs) return this.#backoffs.get(topic)?.problem
+    if (dueMs <= earliestMs) return problemText(this.#firings.get(topic)?.chore.error)
     return nowMs === undefined && dueMs < latestMs ? problemText(clocksDisagree()) : undefined
   }
 
   async #load(): Promise<void> {
-    const { shard, transactions, holder, node } = this.#parts
+    const { shard, transactions, holder } = this.#parts
     // What the previous leader left open would block the readers of its topics until its timeout.
     await transactions.abortAll(holder)
-    while (!this.#isLoaded && !this.#ticker.isStopped)
-      await shard.refresh().then(
-        () => (this.#isLoaded = true),
-        (error: unknown) => ignoreExpected(error) ?? sleep(node.clock, RETRY_MS.min),
-      )
+    await shard.refresh()
+    this.#isLoaded = true
     this.wake()
   }
 
-  #startAttempts(): void {
+  #startAttempts(): undefined {
     const { shard, node } = this.#parts
-    const [{ earliestMs }, monotonicMs] = [node.time.agreed(), node.clock.nowMs()]
-    shard.table.forgetOldEnds(monotonicMs)
-    for (const topic of this.#backoffs.keys())
-      if (shard.table.pendingCount(topic) === 0) this.#backoffs.delete(topic)
-    const ready: (readonly [topic: GroupId, sinceMs: number])[] = []
+    const { earliestMs } = node.time.agreed()
+    shard.table.forgetOldEnds(node.clock.nowMs())
+    const ready = new Map<GroupId, number>()
     let waitMs = Infinity
     for (const topic of shard.table.topics()) {
       waitMs = Math.min(waitMs, CHECK_MS)
-      if (this.#running.has(topic) || shard.table.pendingCount(topic) === 0) continue
+      if (this.#firings.get(topic)?.chore.isBusy === true || shard.table.pendingCount(topic) === 0) continue
       const dueInMs =
         node.metadata.groupStatus(topic) === 'deleted' ? 0 : shard.table.nextDueMs(topic) - earliestMs
-      const retryAtMs = this.#backoffs.get(topic)?.retryAtMs ?? -Infinity
-      const inMs = Math.max(dueInMs, retryAtMs - monotonicMs)
-      if (inMs > 0) waitMs = Math.min(waitMs, Math.ceil(inMs))
-      else ready.push([topic, inMs])
+      if (dueInMs > 0) waitMs = Math.min(waitMs, Math.ceil(dueInMs))
+      else ready.set(topic, dueInMs)
     }
-    this.#ticker.intervalMs = waitMs
-    const hasFailed = (topic: GroupId) => this.#backoffs.get(topic)?.problem !== undefined
-    for (const [topic] of ready.sort(([, a], [, b]) => a - b)) {
-      const rivals = [...this.#running].filter((other) => hasFailed(other) === hasFailed(topic))
-      if (rivals.length < TOPICS_AT_ONCE) this.#attempt(topic, earliestMs).catch(node.fatal)
-    }
+    for (const [topic, { chore }] of this.#firings)
+      if (!chore.isBusy && !ready.has(topic)) this.#endFiring(topic)
+    this.#planning.wake(waitMs)
+    const running = { failed: 0, healthy: 0 }
+    const kindOf = (chore: Chore | undefined) => (chore?.error === undefined ? 'healthy' : 'failed')
+    for (const { chore } of this.#firings.values()) if (chore.isRunning) running[kindOf(chore)]++
+    for (const [topic] of [...ready].sort(([, a], [, b]) => a - b))
+      if (running[kindOf(this.#firings.get(topic)?.chore)]++ < TOPICS_AT_ONCE)
+        this.#firingOf(topic).chore.wake()
   }
 
-  async #attempt(topic: GroupId, nowMs: number): Promise<void> {
+  #firingOf(topic: GroupId): Firing {
+    const { chores, metadata } = this.#parts.node
+    const firing: Firing = this.#firings.get(topic) ?? {
+      countMax: FIRING_COUNT_MAX,
+      chore: chores.add({
+        subject: () => `The firing of the schedules of topic '${metadata.partition(topic)?.topic.name}'`,
+        run: () => this.#attempt(topic, firing),
+        pauseMs: RETRY_MS,
+        onFree: () => this.wake(),
+        reportsWaiting: true,
+      }),
+    }
+    this.#firings.set(topic, firing)
+    return firing
+  }
+
+  #endFiring(topic: GroupId): void {
+    this.#firings.get(topic)!.chore.stop()
+    this.#firings.delete(topic)
+  }
+
+  async #attempt(topic: GroupId, firing: Firing): Promise<void> {
     const { shard, node } = this.#parts
-    const backoff = this.#backoffs.get(topic)
-    this.#running.add(topic)
     try {
-      await this.#fire(topic, nowMs, backoff)
-      const countMax = GROWTH * (backoff?.countMax ?? Infinity)
-      if (countMax >= FIRING_COUNT_MAX) this.#backoffs.delete(topic)
-      else this.#backoffs.set(topic, { countMax, pauseMs: 0, retryAtMs: node.clock.nowMs() })
+      await this.#fire(topic, firing)
+      firing.countMax = Math.min(FIRING_COUNT_MAX, GROWTH * firing.countMax)
     } catch (error) {
-      if (!(error instanceof SynodError)) throw error
+      firing.countMax = 1
       // The transaction may have committed.
       await shard.refresh().catch(ignoreExpected)
-      const isFault = error !== SCHEDULE_CHANGED
-      const pauseMs = Math.min(RETRY_MS.max, isFault && backoff?.pauseMs ? 2 * backoff.pauseMs : RETRY_MS.min)
-      const retry = { countMax: 1, pauseMs, retryAtMs: node.clock.nowMs() + pauseMs }
-      this.#backoffs.set(topic, isFault ? { ...retry, problem: problemText(error) } : retry)
+      if (error === SCHEDULE_CHANGED) return sleep(node.clock, RETRY_MS.min)
+      // Another topic can take this one's place during its pause.
+      this.#planning.wake(0)
+      throw error
     }
-    this.#running.delete(topic)
-    this.wake()
   }
 
-  async #fire(group: GroupId, nowMs: number, backoff: Backoff | undefined): Promise<void> {
+  async #fire(group: GroupId, { countMax, chore }: Firing): Promise<void> {
     const { shard, node, catchUp, appended } = this.#parts
+    const nowMs = node.time.agreed().earliestMs
     if (node.metadata.groupStatus(group) === 'unknown') await catchUp()
     const topic = node.metadata.partition(group)?.topic
     if (topic === undefined) return dropSchedules(shard, group)
-    const countMax = backoff?.countMax ?? FIRING_COUNT_MAX
     const dueTimes = await fire(this.#parts, {
       topic,
       nowMs,
       countMax,
-      isRetry: backoff?.problem !== undefined,
+      isRetry: chore.error !== undefined,
     })
     const { earliestMs } = node.time.agreed()
     for (const dueMs of dueTimes) appended(Math.max(0, earliestMs - dueMs))
   }
 }
 
-function problemText({ code, message }: SynodError): string {
-  return `${code}: ${message}`
+function problemText(error: unknown): string | undefined {
+  if (error instanceof SynodError) return `${error.code}: ${error.message}`
+  return error === undefined ? undefined : 'internal: The broker has logged an internal error.'
 }

@@ -46,6 +46,7 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
     const host: WebhookHost = {
       clock,
       logger,
+      chores: node.chores,
       groups,
       room: new RequestRoom(config.memory.webhookBytesMax),
       usage: new UsageTable(clock),

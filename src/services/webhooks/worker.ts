@@ -1,5 +1,6 @@
 import { ignoreExpected } from '../../base/errors.ts'
 import type { Logger } from '../../base/observability/logger.ts'
+import type { Chore, Chores } from '../../base/time/chore.ts'
 import type { Timers } from '../../base/time/clock.ts'
 import { LightAbort } from '../../base/time/light-abort.ts'
 import type { Topic } from '../../base/topic.ts'
@@ -20,7 +21,7 @@ import { REQUEST_BYTES, type RequestRoom, type RoomUser } from './room.ts'
 const REQUESTS_MAX = 64
 const TIMEOUT_MS_MAX = 120_000
 const FETCH_WAIT_MS = 30_000
-const FETCH_RETRY_MS = 1_000
+const FETCH_RETRY_MS = { min: 1_000, max: 2_000 }
 /** After this many failures in a row, the worker sends one request at a time. Each further one lengthens the pause between them. */
 const FAILURES_BEFORE_PROBING = 10
 const PROBE_PAUSE_MS = { step: 100, max: 5_000, askedMax: 60_000 }
@@ -31,6 +32,7 @@ const HANGING_MS = 1_000
 export interface WebhookHost {
   readonly clock: Timers
   readonly logger: Logger
+  readonly chores: Chores
   readonly groups: Pick<ConsumerGroups, 'fetch' | 'settle' | 'alter'>
   readonly room: RequestRoom
   readonly usage: UsageTable
@@ -58,30 +60,31 @@ export class WebhookWorker {
   #isHanging = false
   /** The cost of a record that was given back for lack of room, or 0. */
   #missingBytes = 0
-  #wake = (): void => {}
+  readonly #fetching: Chore
+  readonly #onEnded: () => void
+  /** What a request threw, until the next step reports it. The request's lease runs out. */
+  #fault: Error | undefined
 
-  constructor(host: WebhookHost, topic: Topic, webhook: Webhook) {
+  /** `onEnded` is called after `stop`, when all requests have ended. */
+  constructor(host: WebhookHost, topic: Topic, webhook: Webhook, onEnded: () => void) {
     this.#host = host
     this.topic = topic
     this.webhook = webhook
+    this.#onEnded = onEnded
+    this.#fetching = host.chores.add({
+      subject: () => `Webhook '${webhook.name}' of topic '${topic.name}'`,
+      run: () => this.#step(),
+      pauseMs: FETCH_RETRY_MS,
+      onFree: () => this.#wake(),
+    })
   }
 
   get isProbing(): boolean {
     return this.#failureCount >= FAILURES_BEFORE_PROBING
   }
 
-  /** Resolves after `stop`, when all requests have ended. It rejects only for a bug. */
-  async run(): Promise<void> {
-    const { clock } = this.#host
-    while (!this.#stopped.aborted) {
-      const meter = this.#meter()
-      const probeInMs = this.isProbing ? this.#probeAtMs - clock.nowMs() : 0
-      const waitMs =
-        this.#freeCount() <= 0 ? Infinity : Math.max(probeInMs, meter.waitMs('readBytesPerSecond'))
-      if (waitMs > 0) await this.#pause(waitMs)
-      else if (!(await this.#fetch().catch(ignoreExpected))) await this.#pause(FETCH_RETRY_MS)
-    }
-    while (this.#leases.size > 0) await new Promise<void>((resolve) => (this.#wake = resolve))
+  start(): void {
+    this.#wake()
   }
 
   /** Fetches no more records. Running requests finish, so that a new coordinator does not have to repeat them. */
@@ -96,7 +99,30 @@ export class WebhookWorker {
     for (const lease of this.#leases) lease.end()
   }
 
-  async #fetch(): Promise<true> {
+  #wake(): void {
+    if (!this.#stopped.aborted) return this.#fetching.wake()
+    // A fetch that is under way may still bring records, which it gives back.
+    if (!this.#fetching.isRunning) this.#fetching.stop()
+    if (!this.#fetching.isRunning && this.#leases.size === 0) this.#onEnded()
+  }
+
+  #step(): Promise<void> | undefined {
+    const fault = this.#fault
+    this.#fault = undefined
+    if (fault !== undefined) throw fault
+    if (this.#stopped.aborted || this.#freeCount() <= 0) return undefined
+    const probeInMs = this.isProbing ? this.#probeAtMs - this.#host.clock.nowMs() : 0
+    const waitMs = Math.max(probeInMs, this.#meter().waitMs('readBytesPerSecond'))
+    if (waitMs > 0) {
+      this.#fetching.wake(waitMs)
+      return undefined
+    }
+    return this.#fetch().catch((error: unknown) => {
+      if (!this.#stopped.aborted) throw error
+    })
+  }
+
+  async #fetch(): Promise<void> {
     const { groups, room, workerName } = this.#host
     const [user, signal] = [this.#user(), this.#stopped]
     // An idle webhook must hold no room, so it waits for room only after it has seen a record that did not fit.
@@ -116,12 +142,12 @@ export class WebhookWorker {
         worker: workerName,
         limit: Math.max(1, Math.min(this.#freeCount(), Math.floor(spareBytes / REQUEST_BYTES))),
         bytesMax: spareBytes,
-        waitMs: reserved === undefined ? FETCH_WAIT_MS : 0,
+        // After a failure, a short fetch shows at once that it is over.
+        waitMs: reserved === undefined && this.#fetching.error === undefined ? FETCH_WAIT_MS : 0,
         signal,
       })
       if (fetched.delivery !== undefined)
         this.#start(fetched, (bytes) => useReserved(bytes) ?? room.take(this.#user(), bytes))
-      return true
     } finally {
       reserved?.()
     }
@@ -147,24 +173,29 @@ export class WebhookWorker {
       const giveBack = mayRun ? take(bytes) : undefined
       if (mayRun && giveBack === undefined) this.#missingBytes ||= bytes
       if (giveBack === undefined) released.push(id)
-      else
-        work.push(
-          this.#deliver(
-            lease,
-            { ...id, attempt: leased.attempt },
-            eventOf(this.topic, leased),
-            timeoutMs,
-            giveBack,
-          ),
-        )
+      else {
+        const event = eventOf(this.topic, leased)
+        this.#runningCount++
+        const request = this.#deliver(lease, { ...id, attempt: leased.attempt }, event, timeoutMs)
+        work.push(request.finally(this.#ending(giveBack)))
+      }
     }
     if (released.length > 0) work.push(lease.settle({ released }))
     this.#leases.add(lease)
-    void Promise.all(work).then(() => {
+    void Promise.allSettled(work).then((outcomes) => {
+      this.#fault ??= outcomes.find((each) => each.status === 'rejected')?.reason as Error | undefined
       lease.end()
       this.#leases.delete(lease)
       this.#wake()
     })
+  }
+
+  #ending(giveBack: () => void): () => void {
+    return () => {
+      giveBack()
+      this.#runningCount--
+      this.#wake()
+    }
   }
 
   async #deliver(
@@ -172,9 +203,7 @@ export class WebhookWorker {
     { attempt, ...id }: RecordId & Pick<LeasedRecord, 'attempt'>,
     event: WebhookEvent,
     timeoutMs: number,
-    giveBack: () => void,
   ) {
-    this.#runningCount++
     this.#meter().pay('readBytesPerSecond', event.body.length)
     const { clock, send } = this.#host
     const startMs = clock.nowMs()
@@ -189,9 +218,6 @@ export class WebhookWorker {
       if (status === 410) await this.#pauseGroup()
       await lease.settle(reason === undefined ? { done: [id] } : { failed: [{ ...id, reason, delayMs }] })
     }
-    giveBack()
-    this.#runningCount--
-    this.#wake()
   }
 
   #count({ failure, retryAfterMs = 0 }: WebhookOutcome): void {
@@ -216,18 +242,6 @@ export class WebhookWorker {
     const { topic, name: webhook } = this.webhook
     if (await groups.alter(this.#group(), { paused: true }, undefined).catch(ignoreExpected))
       logger.warn({ topic, webhook }, 'A webhook is paused, because its receiver responded with 410 Gone.')
-  }
-
-  /** Ends early when a request ends, or when the worker stops. */
-  #pause(waitMs: number): Promise<void> {
-    if (this.#stopped.aborted) return Promise.resolve()
-    return new Promise((resolve) => {
-      const timer = waitMs === Infinity ? undefined : this.#host.clock.later(resolve, waitMs)
-      this.#wake = () => {
-        timer?.cancel()
-        resolve()
-      }
-    })
   }
 
   #freeCount(): number {

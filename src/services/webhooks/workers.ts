@@ -45,10 +45,13 @@ export class WebhookWorkers {
     }
     for (const webhook of metadata.webhooks.values()) {
       if (!isHere(webhook) || this.#fetching.has(webhookKey(webhook))) continue
-      const worker = new WebhookWorker(this.#host, metadata.topic(webhook.topic)!, webhook)
+      const topic = metadata.topic(webhook.topic)!
+      const worker: WebhookWorker = new WebhookWorker(this.#host, topic, webhook, () =>
+        this.#all.delete(worker),
+      )
       this.#fetching.set(webhookKey(webhook), worker)
       this.#all.add(worker)
-      void worker.run().then(() => this.#all.delete(worker))
+      worker.start()
     }
   }
 

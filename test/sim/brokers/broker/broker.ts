@@ -6,6 +6,7 @@ import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'
 import { DamagedStoreError } from '../../../../src/replication/storage/storage-errors.ts'
 import type { BrokerId, ReplicaId } from '../../../../src/base/ids.ts'
+import { isBugInChore } from '../../../support/chores.ts'
 import { MemorySockets } from '../../../support/memory/sockets.ts'
 import type { Random } from '../../../support/random.ts'
 import { Disk, type DiskUser } from '../../harness/disk.ts'
@@ -193,7 +194,7 @@ export class SimulatedBroker {
     )
     const { options, bootstrapCalls } = sockets.wiring(clock)
     const bootId = `boot-${this.id}-${incarnation}`
-    const logger = this.#logger()
+    const logger = this.#logger(incarnation)
     const clusterId = () => store.identity.clusterId
     const transport = new LossyTransport(this.#context, { ...options, bootId, clusterId, logger })
     transport.namesStoreFromMs = this.#context.queue.nowMs + this.#firstHeartbeatMs
@@ -308,14 +309,18 @@ export class SimulatedBroker {
     return this.#isJoiner ? [...brokers.keys()].filter((id) => id !== this.id) : founders
   }
 
-  #logger(): Logger {
+  #logger(incarnation: number): Logger {
     const say = (facts: object, message: string): void =>
       this.#note(TRACED.ROLE, message.length, `broker ${this.id} says: ${message} ${JSON.stringify(facts)}`)
     const logger: Logger = {
       debug: () => {},
       info: say,
       warn: say,
-      error: say,
+      error: (facts, message) => {
+        say(facts, message)
+        // A broker survives a bug in its background work, but a simulation must not.
+        if (isBugInChore(facts)) this.#ended(incarnation, facts['error'])
+      },
       child: () => logger,
     }
     return logger

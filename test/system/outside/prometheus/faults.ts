@@ -40,6 +40,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   SynodPartitionsRejectWrites: ['synod_partitions_below_min_in_sync', RISES, 11],
   SynodPartitionsUnderReplicated: ['synod_partitions_under_replicated', RISES, 20],
   SynodBrokerFenced: ['synod_condition{name="fenced"}', RISES, 11],
+  SynodBackgroundWorkStuck: ['synod_condition{name="background-work-waiting"}', RISES, 20],
   SynodDiskSlow: ['synod_condition{name="disk-slow"}', RISES, 15],
   SynodDiskStalled: ['synod_condition{name="disk-stalled"}', RISES, 11],
   SynodDiskFilling: ['synod_disk_free_bytes', '3190-20x90', 25],

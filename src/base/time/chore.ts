@@ -1,0 +1,192 @@
+import { isLeaderless, SynodError } from '../errors.ts'
+import type { Conditions } from '../observability/conditions.ts'
+import type { Logger } from '../observability/logger.ts'
+import type { Timer, Timers } from './clock.ts'
+
+const PAUSE_MS = { min: 1_000, max: 30_000 }
+/** Most failures pass by themselves, so a condition begins only when a chore has failed for this long. */
+const PATIENCE_MS = 10_000
+const LOG_EVERY_MS = 60_000
+
+type ChoreCondition = 'background-work-waiting' | 'background-work-failing'
+
+export interface ChoreSpec {
+  /** Names the work for an operator, as the subject of a sentence: "The compaction of orders/0". */
+  readonly subject: () => string
+  /**
+   * Starts the work that is due, or returns undefined if none is. A `SynodError` says what the work waits for. Any other error is
+   * a fault of the broker. The chore runs again after both.
+   */
+  readonly run: () => Promise<unknown> | undefined
+  /** The pause after a failure. It doubles with each further one. */
+  readonly pauseMs?: { readonly min: number; readonly max: number }
+  /** For an owner that decides itself when to call `wake`. The chore calls this after each run and pause, instead of running again. */
+  readonly onFree?: () => void
+  /** The owner sets a condition of its own while this chore waits. */
+  readonly reportsWaiting?: boolean
+}
+
+interface ChoreHost {
+  readonly clock: Timers
+  readonly logger: Pick<Logger, 'error'>
+  readonly report: (chore: Chore, condition: ChoreCondition | undefined) => void
+}
+
+/** Creates the chores of one broker, and turns their lasting failures into conditions. */
+export class Chores {
+  readonly #conditions: Pick<Conditions, 'set'>
+  readonly #host: ChoreHost
+  readonly #reported: Record<ChoreCondition, Set<Chore>> = {
+    'background-work-waiting': new Set(),
+    'background-work-failing': new Set(),
+  }
+
+  constructor(clock: Timers, conditions: Pick<Conditions, 'set'>, logger: Pick<Logger, 'error'>) {
+    this.#conditions = conditions
+    this.#host = { clock, logger, report: (chore, condition) => this.#report(chore, condition) }
+  }
+
+  /** A chore costs nothing until it is woken. Its owner must stop it. */
+  add(spec: ChoreSpec): Chore {
+    return new Chore(this.#host, spec)
+  }
+
+  #report(chore: Chore, condition: ChoreCondition | undefined): void {
+    for (const [name, chores] of Object.entries(this.#reported)) {
+      if (name === condition) chores.add(chore)
+      else if (!chores.delete(chore)) continue
+      const [first] = chores
+      const others = chores.size > 1 ? ` The same goes for other work (${chores.size - 1} more).` : ''
+      this.#conditions.set(name as ChoreCondition, first && `${first.problem}${others}`)
+    }
+  }
+}
+
+/**
+ * Work that no caller waits for. It runs once at a time, and a wake during a run leads to another run. A failure never ends the
+ * process: the chore pauses and runs again, and `synod doctor` shows a failure that lasts. An idle chore has no timer.
+ */
+export class Chore {
+  readonly #host: ChoreHost
+  readonly #spec: ChoreSpec
+  #state: 'idle' | 'running' | 'pausing' | 'stopped' = 'idle'
+  /** The monotonic time of the earliest run that was asked for. */
+  #dueMs = Infinity
+  #timer: Timer | undefined
+  #failure: { readonly error: unknown; readonly sinceMs: number; readonly pauseMs: number } | undefined
+  #loggedAtMs = -Infinity
+
+  constructor(host: ChoreHost, spec: ChoreSpec) {
+    this.#host = host
+    this.#spec = spec
+  }
+
+  /** It runs, or pauses after a failure. */
+  get isBusy(): boolean {
+    return this.#state === 'running' || this.#state === 'pausing'
+  }
+
+  get isRunning(): boolean {
+    return this.#state === 'running'
+  }
+
+  /** What the last run threw. Undefined if it succeeded. */
+  get error(): unknown {
+    return this.#failure?.error
+  }
+
+  /** The last failure, in sentences that any caller may read. */
+  get problem(): string | undefined {
+    if (this.#failure === undefined) return undefined
+    const { error } = this.#failure
+    return error instanceof SynodError
+      ? `${this.#spec.subject()} is waiting. ${error.message} ${error.hint ?? ''}`.trimEnd()
+      : `${this.#spec.subject()} fails with an internal error, which the broker has logged.`
+  }
+
+  /** Asks for a run, at once or after `delayMs`. An earlier run that was asked for takes its place. A pause is not cut short. */
+  wake(delayMs?: number): void {
+    if (this.#state === 'idle' && delayMs === undefined) return this.#start()
+    if (this.#state === 'stopped') return
+    const dueMs = this.#host.clock.nowMs() + (delayMs ?? 0)
+    if (dueMs >= this.#dueMs) return
+    this.#dueMs = dueMs
+    if (this.#state === 'idle') this.#setTimer(() => this.#start(), delayMs!)
+  }
+
+  /** Forgets the last failure. A long run calls it when it has got past the obstacle. */
+  recovered(): void {
+    if (this.#failure === undefined) return
+    this.#failure = undefined
+    this.#host.report(this, undefined)
+  }
+
+  /** Permanent. A run that is under way goes on, and its failure is ignored. */
+  stop(): void {
+    this.#state = 'stopped'
+    this.#timer?.cancel()
+    this.recovered()
+  }
+
+  #start(): void {
+    if (this.#dueMs !== Infinity) {
+      this.#dueMs = Infinity
+      this.#timer?.cancel()
+    }
+    this.#state = 'running'
+    try {
+      const running = this.#spec.run()
+      if (running === undefined) return this.#succeeded(false)
+      running.then(
+        () => this.#succeeded(true),
+        (error: unknown) => this.#failed(error),
+      )
+    } catch (error) {
+      this.#failed(error)
+    }
+  }
+
+  #succeeded(hasWorked: boolean): void {
+    if (this.#state === 'stopped') return
+    this.recovered()
+    this.#state = 'idle'
+    const { onFree } = this.#spec
+    if (hasWorked && onFree !== undefined) {
+      this.#dueMs = Infinity
+      onFree()
+    } else if (this.#dueMs !== Infinity)
+      this.#setTimer(() => this.#start(), Math.max(0, this.#dueMs - this.#host.clock.nowMs()))
+  }
+
+  #failed(error: unknown): void {
+    if (this.#state === 'stopped') return
+    const { clock, logger, report } = this.#host
+    const { subject, pauseMs: { min, max } = PAUSE_MS, onFree = () => this.#start() } = this.#spec
+    const nowMs = clock.nowMs()
+    const pauseMs = Math.min(max, Math.max(min, 2 * (this.#failure?.pauseMs ?? 0)))
+    const sinceMs = this.#failure?.sinceMs ?? nowMs
+    this.#failure = { error, sinceMs, pauseMs }
+    if (!(error instanceof SynodError) && nowMs - this.#loggedAtMs >= LOG_EVERY_MS) {
+      this.#loggedAtMs = nowMs
+      logger.error({ chore: subject(), error }, 'Background work failed. The broker keeps trying.')
+    }
+    if (nowMs - sinceMs >= PATIENCE_MS) report(this, this.#conditionOf(error))
+    this.#state = 'pausing'
+    this.#setTimer(() => {
+      this.#state = 'idle'
+      this.#dueMs = Infinity
+      onFree()
+    }, pauseMs)
+  }
+
+  #conditionOf(error: unknown): ChoreCondition | undefined {
+    if (!(error instanceof SynodError)) return 'background-work-failing'
+    // A missing leader has conditions of its own.
+    return isLeaderless(error) || this.#spec.reportsWaiting === true ? undefined : 'background-work-waiting'
+  }
+
+  #setTimer(run: () => void, delayMs: number): void {
+    this.#timer?.cancel()
+    this.#timer = this.#host.clock.later(run, delayMs)
+  }
+}
