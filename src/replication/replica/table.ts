@@ -1,4 +1,6 @@
+import { fromBytes, toBytes, u64, type Layout } from '../../base/codec/layout.ts'
 import type { Row } from '../storage/log-store.ts'
+import type { StoredPart, StoredState } from './row-machine.ts'
 
 /** How the entries of a table are stored. Data folders depend on these bytes. */
 export interface RowFormat<Key, Value> {
@@ -13,21 +15,20 @@ export interface RowFormat<Key, Value> {
 }
 
 /** A map in a state machine that knows which of its rows have changed. Values are immutable: a change replaces them. */
-export class Table<Key, Value> {
+export class Table<Key, Value> implements StoredPart {
   protected readonly entries = new Map<Key, Value>()
   readonly #changed = new Set<Key>()
+  readonly #stored: StoredState
   readonly #format: RowFormat<Key, Value>
 
-  constructor(format: RowFormat<Key, Value>) {
+  constructor(stored: StoredState, format: RowFormat<Key, Value>) {
+    stored.add(this, [format.tag])
+    this.#stored = stored
     this.#format = format
   }
 
   /** Maintains secondary indexes. It runs before each change, also in `restore`. Undefined means no entry. */
   protected reindex?(before: Value | undefined, after: Value | undefined): void
-
-  get tag(): number {
-    return this.#format.tag
-  }
 
   get size(): number {
     return this.entries.size
@@ -44,15 +45,19 @@ export class Table<Key, Value> {
   set(key: Key, value: Value): void {
     this.reindex?.(this.entries.get(key), value)
     this.entries.set(key, value)
-    this.#changed.add(key)
+    this.#noteChange(key)
   }
 
   delete(key: Key): void {
     this.reindex?.(this.entries.get(key), undefined)
-    if (this.entries.delete(key)) this.#changed.add(key)
+    if (this.entries.delete(key)) this.#noteChange(key)
   }
 
-  /** The rows that changed since the last call. */
+  #noteChange(key: Key): void {
+    if (this.#changed.size === 0) this.#stored.noteChange(this)
+    this.#changed.add(key)
+  }
+
   takeRows(): Row[] {
     const rows = Array.from(this.#changed, (key) => this.rowOf(key, this.entries.get(key)))
     this.#changed.clear()
@@ -61,14 +66,14 @@ export class Table<Key, Value> {
 
   /** All rows as of now, in the order of insertion. They are encoded when the caller iterates. */
   allRows(): Iterable<Row> {
-    return this.#rows([...this.entries.keys()], [...this.entries.values()])
+    const [keys, values] = [[...this.entries.keys()], [...this.entries.values()]]
+    return { [Symbol.iterator]: () => this.#rows(keys, values) }
   }
 
-  /** Replaces all entries. Ignores the rows of other tables. */
   restore(rows: readonly Row[]): void {
     const format = this.#format
     const { compare } = format
-    const found = rows.filter(({ key }) => key[0] === format.tag).map((row) => format.decode(row))
+    const found = rows.map((row) => format.decode(row))
     if (compare !== undefined) found.sort(([, a], [, b]) => compare(a, b))
     for (const key of this.entries.keys()) this.delete(key)
     for (const [key, value] of found) this.set(key, value)
@@ -87,4 +92,24 @@ export class Table<Key, Value> {
   *#rows(keys: readonly Key[], values: readonly Value[]): Generator<Row> {
     for (const [index, key] of keys.entries()) yield this.rowOf(key, values[index])
   }
+}
+
+/** A table whose values contain their keys, which are safe integers. `restore` inserts them by `orderOf`. */
+export function tableByNumber<Value>(
+  stored: StoredState,
+  tag: number,
+  layout: Layout<Value>,
+  keyOf: (value: Value) => number,
+  orderOf = keyOf,
+): Table<number, Value> {
+  return new Table(stored, {
+    tag,
+    keyBytes: (key) => toBytes(u64, key),
+    encode: (value) => toBytes(layout, value),
+    decode(row) {
+      const value = fromBytes(layout, row.value!)
+      return [keyOf(value), value]
+    },
+    compare: (a, b) => orderOf(a) - orderOf(b),
+  })
 }

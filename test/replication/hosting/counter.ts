@@ -1,46 +1,27 @@
 // The smallest complete state machine: a replicated counter. ARCHITECTURE.md uses it as its example.
 import { z } from 'zod'
+import { u64 } from '../../../src/base/codec/layout.ts'
 import type { TopicDirectory } from '../../../src/services/metadata/topics.ts'
 import type { InternalTopic } from '../../../src/replication/hosting/group-kind.ts'
 import { MachineGroup } from '../../../src/replication/hosting/machine-group.ts'
-import {
-  ENTRY_KIND,
-  type Entry,
-  type Row,
-  type StateMachine,
-} from '../../../src/replication/replica/state-machine.ts'
+import { Cell, RowMachine } from '../../../src/replication/replica/row-machine.ts'
+import { ENTRY_KIND, type Entry } from '../../../src/replication/replica/state-machine.ts'
 import { jsonCodec } from '../../../src/replication/routing/call.ts'
 import type { Node, RunningService } from '../../../src/replication/node.ts'
 import { unknownFeature } from '../../../src/base/feature-level.ts'
 
 const encode = (value: number) => Buffer.from(String(value))
-const decode = (bytes: Uint8Array | undefined) => Number(Buffer.from(bytes ?? []).toString())
 
-class Counter implements StateMachine<number> {
-  total = 0
-  #isChanged = false
+class Counter extends RowMachine<number> {
+  readonly total = new Cell(this.stored, 1, u64, 0)
 
   apply({ kind, body }: Entry): number {
-    if (kind !== ENTRY_KIND.DATA) return this.total
-    const amount = decode(body)
+    if (kind !== ENTRY_KIND.DATA) return this.total.value
+    const amount = Number(Buffer.from(body).toString())
     if (!Number.isInteger(amount)) throw unknownFeature('a newer command of the counter')
-    this.total += amount
-    this.#isChanged = true
-    return this.total
-  }
-
-  takeRows(): Row[] {
-    const rows = this.#isChanged ? this.allRows() : []
-    this.#isChanged = false
-    return rows
-  }
-
-  allRows(): Row[] {
-    return [{ key: Buffer.from('total'), value: encode(this.total) }]
-  }
-
-  restore(rows: readonly Row[]): void {
-    this.total = decode(rows[0]?.value)
+    // The bounds of the row must hold after every command, whatever a caller sends.
+    this.total.set(Math.max(0, Math.min(this.total.value + amount, Number.MAX_SAFE_INTEGER)))
+    return this.total.value
   }
 }
 
@@ -82,7 +63,7 @@ export function counterService({ hosting, router, registry }: Node) {
       const { replica, machine } = registry.leading(group, CounterGroup)
       // Without the barrier, a deposed leader could return an old total.
       await replica.readBarrier()
-      return machine.total
+      return machine.total.value
     },
   })
   return ({ directory }: { readonly directory: TopicDirectory }) => {

@@ -21,7 +21,7 @@ async function withCounter(t: TestContext, options?: ClusterOptions) {
   const { group, replicas } = topic.partitions[0]!
   const hosted = (id: number) => cluster.broker(id).node.registry.get(group, CounterGroup)
   const reaches = (id: number, total: number) =>
-    cluster.until(() => assert.equal(hosted(id)?.machine.total, total))
+    cluster.until(() => assert.equal(hosted(id)?.machine.total.value, total))
   return { cluster, services, topic, replicas, add, hosted, reaches }
 }
 

@@ -1,5 +1,6 @@
 import { LatestOffsets } from '../../../src/services/log/compaction/latest-offsets.ts'
 import { Round } from '../../../src/services/log/compaction/round.ts'
+import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { Rounds } from '../../../src/services/log/records/rounds.ts'
 import { CommittedRecords } from '../../../src/services/log/replica/committed-records.ts'
 import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
@@ -47,9 +48,13 @@ export const COMPACTION_MUTANTS: readonly BrokersMutant[] = [
     about: 'A restart forgets where the survivors are.',
     swarm: { ...swarm, crashEveryMs: 700 },
     install: wrapping(
-      Rounds,
+      RecordMachine,
       'restore',
-      (restore) => (rows) => restore(rows.filter(({ key }) => key.length === 1)),
+      (restore) => (rows, applied) =>
+        restore(
+          rows.filter(({ key }) => key[0] !== 6),
+          applied,
+        ),
     ),
   },
   {

@@ -30,7 +30,9 @@ for (const file of logs)
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Step)
-    assert.deepEqual(replaySteps(steps.map(({ command }) => command)).map(decoded), steps.map(decoded))
+    const byKey = (step: Step) =>
+      decoded({ ...step, rows: step.rows.toSorted(([a], [b]) => a.localeCompare(b)) })
+    assert.deepEqual(replaySteps(steps.map(({ command }) => command)).map(byKey), steps.map(byKey))
   })
 
 test('the next recording covers every kind of command', () => {

@@ -1,7 +1,7 @@
 // The stored form of a shard. A key is a letter followed by numbers, and a value is a JSON array.
 import { asBuffer } from '../../../base/codec/bytes.ts'
+import type { StoredPart, StoredState } from '../../../replication/replica/row-machine.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
-import { unknownFeature } from '../../../base/feature-level.ts'
 import { defaultGroupConfig, groupSettings } from '../port/settings.ts'
 import {
   KAFKA_ROW_FIELDS,
@@ -63,22 +63,31 @@ type Values = readonly unknown[]
 type Span = [first: number, count: number, record: Values]
 type Records = ReadonlyMap<number, OpenRecord>
 
-export class ShardRows {
+export class ShardRows implements StoredPart {
   readonly #state: ShardState
   #stored: Pick<ShardState, 'now' | 'serial' | 'level' | 'tombstones'>
 
-  /** Loads the rows, in any order, into an empty state. */
-  constructor(state: ShardState, rows: readonly Row[]) {
+  constructor(stored: StoredState, state: ShardState) {
+    stored.add(
+      this,
+      Object.values(PREFIX).map((letter) => letter.charCodeAt(0)),
+    )
+    this.#state = state
+    this.#stored = markClean(state)
+  }
+
+  /** The state must be empty. The rows may have any order. */
+  restore(rows: readonly Row[]): void {
+    const state = this.#state
     const order: string[] = Object.values(PREFIX)
     const parsed = rows
       .map(parseRow)
       .sort((a, b) => order.indexOf(a.prefix) - order.indexOf(b.prefix) || a.chunk - b.chunk)
     for (const each of parsed) load(state, each)
-    this.#state = state
     this.#stored = markClean(state)
   }
 
-  takeChanged(): Row[] {
+  takeRows(): Row[] {
     const state = this.#state
     const { now, serial, level, tombstones } = this.#stored
     const rows: Row[] = []
@@ -100,7 +109,7 @@ export class ShardRows {
   }
 
   /** Copies the fields now, and encodes them when the caller iterates. Equal states give the same rows in the same order. */
-  all(): Iterable<Row> {
+  allRows(): Iterable<Row> {
     const state = this.#state
     const head: Row[] = []
     if (state.now > 0 || state.serial > 0 || state.level > 1)
@@ -253,7 +262,5 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
         kind: 'consumer',
         group: state.kafka.byId.get(groupId)!,
       })
-    default:
-      throw unknownFeature(`the consumer group row '${prefix}'`)
   }
 }

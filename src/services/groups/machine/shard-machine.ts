@@ -1,9 +1,5 @@
-import {
-  ENTRY_KIND,
-  type Entry,
-  type Row,
-  type StateMachine,
-} from '../../../replication/replica/state-machine.ts'
+import { RowMachine, StoredState } from '../../../replication/replica/row-machine.ts'
+import { ENTRY_KIND, type Entry, type Row } from '../../../replication/replica/state-machine.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import { GROUP_LIMITS } from '../port/settings.ts'
 import type { GroupStatus } from '../port/status.ts'
@@ -36,7 +32,7 @@ import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns, type GrowingRun } from './runs.ts'
 import { ShardState } from './shard-state.ts'
-import { isStagingRow, Staging } from './transactions/staging.ts'
+import { Staging } from './transactions/staging.ts'
 import type { Backlog, Delivery, ConsumerGroup } from './state.ts'
 import type { Availability } from './views.ts'
 
@@ -55,16 +51,13 @@ export interface AppliedEntry {
 const NO_COMMANDS: AppliedEntry = { commands: [], results: [], changed: new Set(), reassigned: new Set() }
 const COMMANDS_OF_CONSUMERS = new Set<ShardCommand['kind']>(['lease', 'settle', 'join', 'commit', 'stage'])
 
-function assemble(stored: readonly Row[]) {
+function assemble(stored: StoredState) {
   const state = new ShardState()
   const backlogs = new KeyBacklogs(state)
   const queue = new QueueRecords(state, backlogs)
   const partitions = new OrderedPartitions(state)
   const ordered = new OrderedDeliveries(state, partitions)
-  const rows = new ShardRows(
-    state,
-    stored.filter((row) => !isStagingRow(row)),
-  )
+  const rows = new ShardRows(stored, state)
   const membership = new GroupMembership(state, partitions)
   const admin = new ConsumerGroupAdmin(state, { queue, ordered: partitions })
   const kafka = new KafkaMachine(state, admin, partitions, membership)
@@ -73,7 +66,7 @@ function assemble(stored: readonly Row[]) {
     partitions,
     backlogs,
     rows,
-    staging: new Staging(state, partitions, { queue, ordered, kafka: kafka.offsets }, stored),
+    staging: new Staging(stored, state, partitions, { queue, ordered, kafka: kafka.offsets }),
     admin,
     kafka,
     actions: new RecordActions(state, queue, partitions),
@@ -84,8 +77,8 @@ function assemble(stored: readonly Row[]) {
 }
 
 /** The replicated state of the consumer groups of one shard. See DESIGN.md. */
-export class ShardMachine implements StateMachine<AppliedEntry> {
-  #parts = assemble([])
+export class ShardMachine extends RowMachine<AppliedEntry> {
+  #parts = assemble(this.stored)
 
   /** The shard time of the last entry, in milliseconds. */
   get now(): number {
@@ -192,6 +185,8 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     if (kind !== ENTRY_KIND.DATA) return NO_COMMANDS
     const { at, wallMs, commands } = decodeEntry(body)
     const { state } = this.#parts
+    // The rows of groups keep their own record of changes, and nearly every entry has some.
+    this.stored.noteChange(this.#parts.rows)
     state.changed = new Set()
     state.reassigned = new Set()
     state.kafka.changed = undefined
@@ -204,23 +199,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return { commands, results, changed, reassigned, kafkaChanged: kafka.changed }
   }
 
-  takeRows(): readonly Row[] {
-    return this.#parts.rows.takeChanged().concat(this.#parts.staging.takeRows())
-  }
-
-  allRows(): Iterable<Row> {
-    const [rows, staged] = [this.#parts.rows.all(), this.#parts.staging.allRows()]
-    return {
-      *[Symbol.iterator]() {
-        yield* rows
-        yield* staged()
-      },
-    }
-  }
-
   /** Replaces every `ConsumerGroup` object. */
-  restore(rows: readonly Row[]): void {
-    this.#parts = assemble(rows)
+  override restore(rows: readonly Row[]): void {
+    this.stored = new StoredState()
+    this.#parts = assemble(this.stored)
+    super.restore(rows)
   }
 
   #expire(): void {

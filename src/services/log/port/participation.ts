@@ -1,7 +1,7 @@
-import { fromBytes, struct, toBytes, u64, type Layout } from '../../../base/codec/layout.ts'
+import { struct, u64, type Layout } from '../../../base/codec/layout.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { Row } from '../../../replication/replica/state-machine.ts'
-import { Table } from '../../../replication/replica/table.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
+import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import type { Marker, TransactionRef } from './transaction.ts'
 
 /** For each participant. It is below the number of producers that a partition remembers, so that it can always evict one. */
@@ -23,7 +23,7 @@ interface Ended extends TransactionRef {
 export type WriteRefusal = 'transaction-ended' | 'too-many-transactions'
 
 interface ParticipationOptions<Held> {
-  /** The first bytes of the rows' keys. No other rows of the machine may begin with them. */
+  /** The first bytes of the rows' keys. */
   readonly tags: { readonly open: number; readonly ended: number }
   readonly held: Layout<Held>
   /** Makes the writes of a transaction take effect, or drops them. The transaction is no longer open by then. */
@@ -40,9 +40,11 @@ export class Participation<Held> {
   readonly #finish: ParticipationOptions<Held>['finish']
   #order = 0
 
-  constructor({ tags, held, finish }: ParticipationOptions<Held>) {
-    this.#open = byProducer(tags.open, struct<OpenTransaction<Held>>({ producerId: u64, serial: u64, held }))
-    this.#ended = byProducer(tags.ended, ENDED, (a, b) => a.order - b.order)
+  constructor(stored: StoredState, { tags, held, finish }: ParticipationOptions<Held>) {
+    const open = struct<OpenTransaction<Held>>({ producerId: u64, serial: u64, held })
+    this.#open = tableByNumber(stored, tags.open, open, producerOf)
+    this.#ended = tableByNumber<Ended>(stored, tags.ended, ENDED, producerOf, ({ order }) => order)
+    stored.onRestore(() => (this.#order = [...this.#ended.values()].at(-1)?.order ?? 0))
     this.#finish = finish
   }
 
@@ -89,22 +91,6 @@ export class Participation<Held> {
     return true
   }
 
-  takeRows(): Row[] {
-    return [...this.#open.takeRows(), ...this.#ended.takeRows()]
-  }
-
-  /** One list for each table, as of now. */
-  allRows(): Iterable<Row>[] {
-    return [this.#open.allRows(), this.#ended.allRows()]
-  }
-
-  /** Ignores the machine's other rows. */
-  restore(rows: readonly Row[]): void {
-    this.#open.restore(rows)
-    this.#ended.restore(rows)
-    this.#order = [...this.#ended.values()].at(-1)?.order ?? 0
-  }
-
   #endedSerial(producerId: number): number {
     return this.#ended.get(producerId)?.serial ?? 0
   }
@@ -131,19 +117,6 @@ export function participationError(refusal: WriteRefusal): SynodError {
 
 const ENDED = struct<Ended>({ producerId: u64, serial: u64, order: u64 })
 
-function byProducer<Value extends TransactionRef>(
-  tag: number,
-  layout: Layout<Value>,
-  compare: (a: Value, b: Value) => number = () => 0,
-): Table<number, Value> {
-  return new Table({
-    tag,
-    compare,
-    keyBytes: (producerId) => toBytes(u64, producerId),
-    encode: (value) => toBytes(layout, value),
-    decode(row) {
-      const value = fromBytes(layout, row.value!)
-      return [value.producerId, value]
-    },
-  })
+function producerOf({ producerId }: TransactionRef): number {
+  return producerId
 }

@@ -1,6 +1,7 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { fixedText, struct, u16, u32, u64 } from '../../../base/codec/layout.ts'
 import { invariant } from '../../../base/invariant.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { APPEND, type Decision } from './producers.ts'
 import { StateTable } from './state-table.ts'
 import { TimeSteps } from './time-steps.ts'
@@ -63,12 +64,12 @@ export class KeyTable extends StateTable<KeyState> {
   readonly #window: DedupWindow
   readonly #timeSteps: TimeSteps
 
-  constructor(window: DedupWindow, timeSteps = new TimeSteps()) {
+  constructor(stored: StoredState, window: DedupWindow, timeSteps = new TimeSteps(stored)) {
     invariant(
       window.dedupWindowMs >= 0 && window.dedupWindowCount >= 1,
       'A dedup window is not negative and holds one key.',
     )
-    super(window.dedupWindowCount, { prefix: 2, layout: KEY_STATE, slotOf: (state) => state.slot })
+    super(stored, window.dedupWindowCount, { prefix: 2, layout: KEY_STATE, slotOf: (state) => state.slot })
     this.#window = window
     this.#timeSteps = timeSteps
   }

@@ -1,9 +1,8 @@
-import { fromBytes, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
-import { Table } from '../../../replication/replica/table.ts'
-import type { Row } from '../../../replication/storage/log-store.ts'
+import { struct, u64 } from '../../../base/codec/layout.ts'
+import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
+import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { Participation, type OpenTransaction, type WriteRefusal } from '../port/participation.ts'
 import type { Marker, TransactionRef } from '../port/transaction.ts'
-import { RisingOffset } from './rising-offset.ts'
 import { firstIndex } from './rounds.ts'
 
 /** At `round`, the leader rewrites the log without the aborted records. At `max`, no transaction can begin until that is done. */
@@ -26,27 +25,28 @@ const ABORTED = struct<Aborted>({ producerId: u64, first: u64, end: u64 })
 
 /** The part of a partition's state machine that knows which records are undecided or aborted (../DESIGN.md#transactions). */
 export class PartitionTransactions {
-  readonly #participation = new Participation<Span>({
-    tags: TAGS,
-    held: SPAN,
-    finish: (transaction, isCommit) => this.finish(transaction, isCommit),
-  })
-  readonly #aborted = new Table<number, Aborted>({
-    tag: TAGS.aborted,
-    keyBytes: (first) => toBytes(u64, first),
-    encode: (aborted) => toBytes(ABORTED, aborted),
-    decode({ value }) {
-      const aborted = fromBytes(ABORTED, value!)
-      return [aborted.first, aborted]
-    },
-    compare: (a, b) => a.first - b.first,
-  })
+  readonly #participation: Participation<Span>
+  readonly #aborted: Table<number, Aborted>
   /** The same rows. Those of one producer do not overlap, and are in order. */
   readonly #abortedByProducer = new Map<number, Aborted[]>()
-  readonly #gapsBelow = new RisingOffset(TAGS.gaps)
+  readonly #gapsBelow: Cell<number>
   /** The first offset of the oldest open transaction, or Infinity. Only this class changes it. Every read and append looks at it. */
   firstOpenOffset = Infinity
-  #hasChanges = false
+
+  constructor(stored: StoredState) {
+    this.#participation = new Participation(stored, {
+      tags: TAGS,
+      held: SPAN,
+      finish: (transaction, isCommit) => this.finish(transaction, isCommit),
+    })
+    this.#aborted = tableByNumber(stored, TAGS.aborted, ABORTED, ({ first }) => first)
+    this.#gapsBelow = new Cell(stored, TAGS.gaps, u64, 0)
+    stored.onRestore(() => {
+      this.#abortedByProducer.clear()
+      for (const aborted of this.#aborted.values()) this.#index(aborted)
+      this.#findFirstOpen()
+    })
+  }
 
   /** From this offset on, the log has no markers, aborted records or gaps from a restore. */
   get gapsBelow(): number {
@@ -56,7 +56,6 @@ export class PartitionTransactions {
   /** Readers skip the gaps of a restore like markers. */
   addGapsBelow(offset: number): void {
     this.#gapsBelow.raise(offset)
-    this.#hasChanges = true
   }
 
   get abortedCount(): number {
@@ -89,14 +88,12 @@ export class PartitionTransactions {
   write(transaction: TransactionRef, first: number, end: number): void {
     this.#participation.write(transaction, (held) => ({ first: held?.first ?? first, end }))
     this.firstOpenOffset = Math.min(this.firstOpenOffset, first)
-    this.#hasChanges = true
   }
 
   /** Returns whether the marker takes `offset`. */
   mark(marker: Marker, offset: number): boolean {
     const takesOffset = this.#participation.mark(marker) && marker.takesOffset
     if (takesOffset) this.#gapsBelow.raise(offset + 1)
-    this.#hasChanges = true
     return takesOffset
   }
 
@@ -116,26 +113,7 @@ export class PartitionTransactions {
       const goneCount = firstIndex(spans, ({ end }) => end > offset)
       for (const { first } of spans.splice(0, goneCount)) this.#aborted.delete(first)
       if (spans.length === 0) this.#abortedByProducer.delete(producerId)
-      this.#hasChanges ||= goneCount > 0
     }
-  }
-
-  takeRows(): Row[] {
-    if (!this.#hasChanges) return []
-    this.#hasChanges = false
-    return [...this.#participation.takeRows(), ...this.#aborted.takeRows(), ...this.#gapsBelow.takeRows()]
-  }
-
-  allRows(): Iterable<Row>[] {
-    return [...this.#participation.allRows(), this.#aborted.allRows(), this.#gapsBelow.allRows()]
-  }
-
-  restore(rows: readonly Row[]): void {
-    for (const part of [this.#participation, this.#aborted, this.#gapsBelow]) part.restore(rows)
-    this.#abortedByProducer.clear()
-    for (const aborted of this.#aborted.values()) this.#index(aborted)
-    this.#findFirstOpen()
-    this.#hasChanges = false
   }
 
   #index(aborted: Aborted): void {

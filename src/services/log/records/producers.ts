@@ -1,4 +1,5 @@
 import { ranged, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { StateTable } from './state-table.ts'
 
 /** Producers remembered per group (docs/protocol-leaders.md#deduplication). */
@@ -193,8 +194,8 @@ export class ProducerTable extends StateTable<ProducerState> {
   readonly #isNeeded: (id: string) => boolean
 
   /** The table never evicts a producer that `isNeeded`. There must be fewer of them than it holds. */
-  constructor(isNeeded: (id: string) => boolean = () => false) {
-    super(PRODUCERS_MAX, { prefix: 1, layout: PRODUCER_STATE, slotOf: (state) => state.lastSlot })
+  constructor(stored: StoredState, isNeeded: (id: string) => boolean = () => false) {
+    super(stored, PRODUCERS_MAX, { prefix: 1, layout: PRODUCER_STATE, slotOf: (state) => state.lastSlot })
     this.#isNeeded = isNeeded
   }
 

@@ -1,3 +1,4 @@
+import { u64 } from '../../../base/codec/layout.ts'
 import { NO_SLOT, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
@@ -11,8 +12,9 @@ import {
   type DuplicateVerdict,
 } from './duplicates.ts'
 import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
-import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
-import type { AppliedPoint, StateMachine } from '../../../replication/replica/state-machine.ts'
+import { afterAppend, isNewClaim, ProducerTable, type ProducerState } from './producers.ts'
+import { Cell, RowMachine } from '../../../replication/replica/row-machine.ts'
+import type { AppliedPoint } from '../../../replication/replica/state-machine.ts'
 import { decodeStep, isCompactionStep } from './compaction-steps.ts'
 import type { KafkaProducer } from '../port/log.ts'
 import type { WriteRefusal } from '../port/participation.ts'
@@ -20,7 +22,6 @@ import { kafkaProducerIdOf } from '../port/record.ts'
 import type { Marker } from '../port/transaction.ts'
 import { PartitionTransactions } from './partition-transactions.ts'
 import { isMarker } from './record-batch.ts'
-import { RisingOffset } from './rising-offset.ts'
 import { Rounds } from './rounds.ts'
 import { offeredSegment } from './segments.ts'
 import { Stretches } from './stretches.ts'
@@ -37,31 +38,30 @@ export type AppliedBatch =
   | { readonly kind: 'control' }
 
 const CONTROL: AppliedBatch = { kind: 'control' }
-const NO_ROWS: readonly Row[] = []
 
 /**
  * The state machine of one partition. It assigns consecutive offsets and detects duplicates (docs/protocol-leaders.md#deduplication).
  * Its state depends only on the log. The records themselves stay in the log.
  */
-export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {
-  readonly timeSteps = new TimeSteps()
-  readonly rounds = new Rounds()
-  readonly transactions = new PartitionTransactions()
-  readonly stretches = new Stretches()
-  readonly #producers = new ProducerTable((id) => this.hasOpenTransaction(id))
+export class RecordMachine extends RowMachine<AppliedBatch> implements DuplicateView {
+  readonly timeSteps = new TimeSteps(this.stored)
+  readonly rounds = new Rounds(this.stored)
+  readonly transactions = new PartitionTransactions(this.stored)
+  readonly stretches = new Stretches(this.stored)
+  readonly #producers = new ProducerTable(this.stored, (id) => this.hasOpenTransaction(id))
   readonly #keys: KeyTable
   #appliedSlot: Slot = NO_SLOT
   #nextOffset = 0
   #lastAppendedAtMs = 0
-  readonly #shownFrom = new RisingOffset(3)
-  readonly #hiddenBelow = new RisingOffset(7)
-  readonly #restoredBelow = new RisingOffset(13)
+  readonly #shownFrom = new Cell(this.stored, 3, u64, 0)
+  readonly #hiddenBelow = new Cell(this.stored, 7, u64, 0)
+  readonly #restoredBelow = new Cell(this.stored, 13, u64, 0)
   #location: BatchLocation | undefined
-  #hasChanges = false
 
   /** The window must be the same on every replica and for the whole life of the group. */
   constructor(window: DedupWindow) {
-    this.#keys = new KeyTable(window, this.timeSteps)
+    super()
+    this.#keys = new KeyTable(this.stored, window, this.timeSteps)
   }
 
   get appliedSlot(): Slot {
@@ -157,10 +157,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     const appendedAtMs = nextAppendTime(beforeMs, batch.appendedAtMs)
     if (appendedAtMs < beforeMs) this.#stepBack(appendedAtMs)
     this.#lastAppendedAtMs = appendedAtMs
-    if (this.#keys.size > 0) {
-      this.#keys.forgetAged(appendedAtMs)
-      this.#hasChanges = true
-    }
+    if (this.#keys.size > 0) this.#keys.forgetAged(appendedAtMs)
     const { slot } = entry
     const { transaction, recordCount, highestMs } = batch
     if (transaction !== undefined && isMarker(transaction)) return this.#applyMarker(transaction, slot)
@@ -182,13 +179,11 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
         beforeMs,
       )
     }
-    if (transaction !== undefined || highestMs !== undefined) this.#hasChanges = true
     return { kind: 'appended', slot, baseOffset, recordCount, appendedAtMs }
   }
 
   #stepBack(toMs: number): void {
     this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs })
-    this.#hasChanges = true
   }
 
   /** The location covers the segment's whole range, and has the time of its latest record. */
@@ -208,13 +203,11 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     if (stamps !== undefined)
       this.stretches.add({ from, end: next, bytes: stored.length, ...stamps }, beforeMs)
     else if (segment.recordCount === 0) this.stretches.passOver(from, next)
-    this.#hasChanges = true
     return { kind: 'restored', baseOffset: from }
   }
 
   #applyMarker(marker: Marker, slot: Slot): AppliedBatch {
     const baseOffset = this.#nextOffset
-    this.#hasChanges = true
     if (!this.transactions.mark(marker, baseOffset)) return { kind: 'marked', baseOffset: undefined }
     this.stretches.passOver(baseOffset)
     this.#nextOffset++
@@ -228,7 +221,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     if (step.kind === 'hide') this.#hiddenBelow.raise(Math.min(step.beforeOffset, this.stableOffset))
     else this.rounds.apply(step, { slot, below: this.#nextOffset, lastAppendedAtMs: this.#lastAppendedAtMs })
     if (step.kind === 'activate') this.transactions.forgetBelow(this.rounds.state.active.below)
-    this.#hasChanges = true
     return CONTROL
   }
 
@@ -237,7 +229,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     position: Omit<BatchLocation, 'recordCount'>,
   ): void {
     if (idempotency === undefined) return
-    this.#hasChanges = true
     if (idempotency.kind === 'producer') {
       const { id, epoch, seq, gaps, isKafka } = idempotency
       this.#producers.set(
@@ -264,7 +255,6 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       idempotency.id,
       afterAppend(state, claim, { slot, baseOffset: undefined, appendedAtMs }),
     )
-    this.#hasChanges = true
   }
 
   #hide(entry: Entry): void {
@@ -273,55 +263,13 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#shownFrom.raise(before)
     this.transactions.forgetBelow(before)
     this.stretches.forgetBelow(before)
-    this.#hasChanges = true
   }
 
-  takeRows(): readonly Row[] {
-    if (!this.#hasChanges) return NO_ROWS
-    this.#hasChanges = false
-    return [
-      ...this.#producers.takeRows(),
-      ...this.#keys.takeRows(),
-      ...this.timeSteps.takeRows(),
-      ...this.rounds.takeRows(),
-      ...this.#shownFrom.takeRows(),
-      ...this.#hiddenBelow.takeRows(),
-      ...this.transactions.takeRows(),
-      ...this.stretches.takeRows(),
-      ...this.#restoredBelow.takeRows(),
-    ]
-  }
-
-  allRows(): Iterable<Row> {
-    return each(
-      this.#producers.allRows(),
-      this.#keys.allRows(),
-      this.#shownFrom.allRows(),
-      this.timeSteps.allRows(),
-      ...this.rounds.allRows(),
-      this.#hiddenBelow.allRows(),
-      ...this.transactions.allRows(),
-      this.stretches.allRows(),
-      this.#restoredBelow.allRows(),
-    )
-  }
-
-  restore(rows: readonly Row[], applied: AppliedPoint): void {
-    this.#producers.restore(rows)
-    invariant(this.#producers.size <= PRODUCERS_MAX, 'The stored producer table is within its bound.')
-    this.#keys.restore(rows)
-    this.timeSteps.restore(rows)
-    this.rounds.restore(rows)
-    const offsets = [this.#shownFrom, this.#hiddenBelow, this.#restoredBelow]
-    for (const part of [...offsets, this.transactions, this.stretches]) part.restore(rows)
+  override restore(rows: readonly Row[], applied: AppliedPoint): void {
+    super.restore(rows)
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset
     this.#lastAppendedAtMs = applied.lastAppendedAtMs
     this.#location = undefined
-    this.#hasChanges = false
   }
-}
-
-function* each<T>(...many: readonly Iterable<T>[]): Generator<T> {
-  for (const one of many) yield* one
 }

@@ -1,6 +1,6 @@
-import { fromBytes, struct, toBytes, u32, u64 } from '../../../base/codec/layout.ts'
-import type { Row } from '../../../replication/storage/log-store.ts'
-import { Table } from '../../../replication/replica/table.ts'
+import { struct, u32, u64 } from '../../../base/codec/layout.ts'
+import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
+import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { committedBatch } from './committed-batch.ts'
 import { PROGRESS_FIELDS, type CompactionProgress, type CompactionStep } from './compaction-steps.ts'
 
@@ -44,7 +44,7 @@ const INITIAL: State = {
 }
 
 // The keys and layouts of rows are stored on disk: do not change them.
-const STATE_KEY = Buffer.of(5)
+const STATE_TAG = 5
 const BATCH_TAG = 6
 const START = struct<RoundStart>({ slot: u64, below: u64, lastAppendedAtMs: u64 })
 const STATE = struct<State>({
@@ -68,28 +68,25 @@ const BATCH = struct<SurvivorBatch>({
  * `state.active.below` are those in `survivors`, and no others.
  */
 export class Rounds {
-  readonly #batches = new Table<number, SurvivorBatch>({
-    tag: BATCH_TAG,
-    keyBytes: (slot) => toBytes(u64, slot),
-    encode: (batch) => toBytes(BATCH, batch),
-    decode({ value }) {
-      const batch = fromBytes(BATCH, value!)
-      return [batch.slot, batch]
-    },
-  })
+  readonly #state: Cell<State>
+  readonly #batches: Table<number, SurvivorBatch>
   #survivors: readonly SurvivorBatch[] = []
   #survivorBytes = 0
   #unfinished: SurvivorBatch[] = []
-  #state = INITIAL
-  #stored = INITIAL
+
+  constructor(stored: StoredState) {
+    this.#state = new Cell(stored, STATE_TAG, STATE, INITIAL)
+    this.#batches = tableByNumber(stored, BATCH_TAG, BATCH, ({ slot }) => slot)
+    stored.onRestore(() => this.#sortBatches())
+  }
 
   get state(): State {
-    return this.#state
+    return this.#state.value
   }
 
   /** The log may begin behind records that still exist, because a round has copied them. */
   get hasBegun(): boolean {
-    return this.#state.active.slot > 0 || this.#state.unfinished.slot > 0
+    return this.state.active.slot > 0 || this.state.unfinished.slot > 0
   }
 
   /** The batches of the active round, in the order of their offsets. The first ones may be trimmed. */
@@ -108,30 +105,30 @@ export class Rounds {
 
   /** The bytes of survivors that a log which shows the offsets from `shownFrom` on may still hold. */
   copiedBytes(shownFrom: number): number {
-    return shownFrom > this.#state.copiedAtOffset ? 0 : this.#state.copiedBytes
+    return shownFrom > this.state.copiedAtOffset ? 0 : this.state.copiedBytes
   }
 
   /** `at` is the step's slot, and the end of the log there. */
   apply(step: Exclude<CompactionStep, { kind: 'hide' | 'restore' }>, at: RoundStart): void {
-    const state = this.#state
+    const state = this.state
     switch (step.kind) {
       case 'begin':
         this.#forget(this.#unfinished.splice(0))
-        this.#state = { ...state, unfinished: at }
+        this.#state.set({ ...state, unfinished: at })
         return
       case 'copy':
         return this.#copy(step, at)
       case 'activate':
         return this.#activate(step)
       case 'free':
-        this.#state = { ...state, freeThrough: Math.max(state.freeThrough, step.throughSlot) }
+        this.#state.set({ ...state, freeThrough: Math.max(state.freeThrough, step.throughSlot) })
     }
   }
 
   #copy({ round, index, batch: body }: Extract<CompactionStep, { kind: 'copy' }>, at: RoundStart): void {
-    const state = this.#state
+    const state = this.state
     // Even a copy without effect takes space.
-    this.#state = { ...state, copiedBytes: state.copiedBytes + body.length, copiedAtOffset: at.below }
+    this.#state.set({ ...state, copiedBytes: state.copiedBytes + body.length, copiedAtOffset: at.below })
     if (round !== state.unfinished.slot || index !== this.#unfinished.length) return
     const sparse = committedBatch(body, 0)
     const { endOffset, appendedAtMs, byteLength } = sparse
@@ -142,11 +139,11 @@ export class Rounds {
 
   #activate(step: Extract<CompactionStep, { kind: 'activate' }>): void {
     const { round, batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs } = step
-    const { unfinished, copiedAtOffset } = this.#state
+    const { unfinished, copiedAtOffset } = this.state
     if (round !== unfinished.slot || batchCount !== this.#unfinished.length) return
     this.#forget(this.#survivors)
     this.#setSurvivors(this.#unfinished.splice(0))
-    this.#state = {
+    this.#state.set({
       compactedBelow,
       tombstonesBelow,
       tombstonesSinceMs,
@@ -155,7 +152,7 @@ export class Rounds {
       freeThrough: round,
       copiedBytes: this.#survivorBytes,
       copiedAtOffset,
-    }
+    })
   }
 
   #setSurvivors(batches: readonly SurvivorBatch[]): void {
@@ -167,26 +164,9 @@ export class Rounds {
     for (const { slot } of batches) this.#batches.delete(slot)
   }
 
-  takeRows(): readonly Row[] {
-    if (this.#stored === this.#state) return []
-    this.#stored = this.#state
-    return [this.#stateRow(), ...this.#batches.takeRows()]
-  }
-
-  allRows(): readonly Iterable<Row>[] {
-    return this.#state === INITIAL ? [] : [[this.#stateRow()], this.#batches.allRows()]
-  }
-
-  #stateRow(): Row {
-    return { key: STATE_KEY, value: toBytes(STATE, this.#state) }
-  }
-
-  restore(rows: readonly Row[]): void {
-    const value = rows.find(({ key }) => key[0] === STATE_KEY[0])?.value
-    this.#stored = this.#state = value === undefined ? INITIAL : fromBytes(STATE, value)
-    this.#batches.restore(rows)
-    const all = [...this.#batches.values()].sort((one, other) => one.slot - other.slot)
-    const isUnfinished = ({ slot }: SurvivorBatch) => slot > (this.#state.unfinished.slot || Infinity)
+  #sortBatches(): void {
+    const all = [...this.#batches.values()]
+    const isUnfinished = ({ slot }: SurvivorBatch) => slot > (this.state.unfinished.slot || Infinity)
     this.#unfinished = all.filter(isUnfinished)
     this.#setSurvivors(all.filter((batch) => !isUnfinished(batch)))
   }

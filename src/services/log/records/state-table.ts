@@ -1,5 +1,6 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import { fromBytes, toBytes, type Layout } from '../../../base/codec/layout.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
 
 /** How the states of a table are stored as rows. */
@@ -15,8 +16,8 @@ interface StateCodec<State> {
 export class StateTable<State> extends Table<string, State> {
   readonly #sizeMax: number
 
-  constructor(sizeMax: number, { prefix, layout, slotOf }: StateCodec<State>) {
-    super({
+  constructor(stored: StoredState, sizeMax: number, { prefix, layout, slotOf }: StateCodec<State>) {
+    super(stored, {
       tag: prefix,
       keyBytes: (id) => Buffer.from(id),
       encode: (state) => toBytes(layout, state),

@@ -1,6 +1,6 @@
-import { fromBytes, struct, toBytes, u64, type Layout } from '../../../base/codec/layout.ts'
-import { Table } from '../../../replication/replica/table.ts'
-import type { Row } from '../../../replication/storage/log-store.ts'
+import { struct, u64, type Layout } from '../../../base/codec/layout.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
+import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 
 export const STRETCHES_MAX = 1_024
 /** A search reads this much in one step anyway. */
@@ -41,17 +41,14 @@ const STRETCH = struct<Stretch>({ from: u64, end: u64, bytes: u64, highestMs: DO
  * appends pay nothing. It decides no outcome.
  */
 export class Stretches {
-  readonly #table = new Table<number, Stretch>({
-    tag: TAG,
-    keyBytes: (from) => toBytes(u64, from),
-    encode: (stretch) => toBytes(STRETCH, stretch),
-    decode({ value }) {
-      const stretch = fromBytes(STRETCH, value!)
-      return [stretch.from, stretch]
-    },
-  })
+  readonly #table: Table<number, Stretch>
   /** In order, and without gaps. */
   #list: Stretch[] = []
+
+  constructor(stored: StoredState) {
+    this.#table = tableByNumber(stored, TAG, STRETCH, ({ from }) => from)
+    stored.onRestore(() => (this.#list = [...this.#table.values()]))
+  }
 
   /** All stretches of a log that ends at `end`, and whose last append time is `lastMs`. */
   upTo(end: number, lastMs: number): Stretch[] {
@@ -75,19 +72,6 @@ export class Stretches {
   /** The last stretch stays, because it says where the records without timestamps begin. */
   forgetBelow(offset: number): void {
     while (this.#list.length > 1 && this.#list[0]!.end <= offset) this.#table.delete(this.#list.shift()!.from)
-  }
-
-  takeRows(): Row[] {
-    return this.#table.takeRows()
-  }
-
-  allRows(): Iterable<Row> {
-    return this.#table.allRows()
-  }
-
-  restore(rows: readonly Row[]): void {
-    this.#table.restore(rows)
-    this.#list = [...this.#table.values()].sort((a, b) => a.from - b.from)
   }
 
   /** The records after the last stretch have their append times as timestamps. */

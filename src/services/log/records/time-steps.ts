@@ -1,11 +1,11 @@
-import { fromBytes, repeated, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
-import type { Row } from '../../../replication/storage/log-store.ts'
+import { repeated, struct, u64 } from '../../../base/codec/layout.ts'
+import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 
 /** Append time steps back only if the clock is behind by more than this. All replicas must use the same value. */
 const STEP_MS_MIN = 60_000
 const STEPS_MAX = 32
 /** Stored on disk: do not change it. */
-const ROW_KEY = Buffer.of(4)
+const TAG = 4
 
 interface Step {
   /** The first offset after the step. */
@@ -23,12 +23,14 @@ export function nextAppendTime(lastMs: number, clockMs: number): number {
 
 /** The offsets at which append time stepped back because a clock was wrong. They depend only on the log. */
 export class TimeSteps {
-  #steps: readonly Step[] = []
-  #isChanged = false
+  readonly #steps: Cell<readonly Step[]>
+
+  constructor(stored: StoredState) {
+    this.#steps = new Cell(stored, TAG, STEPS, [])
+  }
 
   add(step: Step): void {
-    this.#steps = [...this.#steps, step].slice(-STEPS_MAX)
-    this.#isChanged = true
+    this.#steps.set([...this.#steps.value, step].slice(-STEPS_MAX))
   }
 
   /**
@@ -38,28 +40,11 @@ export class TimeSteps {
    */
   correctedMs(offset: number, appendedAtMs: number, nowMs: number): number {
     let timeMs = appendedAtMs
-    for (const step of this.#steps) {
+    for (const step of this.#steps.value) {
       const wasAhead = step.fromMs > nowMs
       if (wasAhead && offset < step.offset) timeMs = Math.min(timeMs, step.toMs)
       if (!wasAhead && offset >= step.offset) timeMs = Math.max(timeMs, step.fromMs)
     }
     return timeMs
-  }
-
-  /** The row, if it changed since the last call. */
-  takeRows(): readonly Row[] {
-    if (!this.#isChanged) return []
-    this.#isChanged = false
-    return this.allRows()
-  }
-
-  allRows(): readonly Row[] {
-    return this.#steps.length === 0 ? [] : [{ key: ROW_KEY, value: toBytes(STEPS, this.#steps) }]
-  }
-
-  restore(rows: readonly Row[]): void {
-    const value = rows.find(({ key }) => key[0] === ROW_KEY[0])?.value
-    this.#steps = value === undefined ? [] : fromBytes(STEPS, value)
-    this.#isChanged = false
   }
 }

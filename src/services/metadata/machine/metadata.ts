@@ -10,12 +10,12 @@ import {
   type Topic,
   type TopicQuery,
 } from '../../../base/topic.ts'
+import { RowMachine } from '../../../replication/replica/row-machine.ts'
 import {
   ENTRY_KIND,
   type AppliedPoint,
   type Entry,
   type Row,
-  type StateMachine,
 } from '../../../replication/replica/state-machine.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 import { applyCommand, commandProblem, type MetadataCommand } from './commands.ts'
@@ -27,7 +27,7 @@ import { Tables } from './tables/tables.ts'
 import type { AssignedLoad } from './tables/topic-table.ts'
 
 /** The cluster's topics, brokers, operations, keys, issuers and webhooks, as a deterministic state machine. */
-export class Metadata implements StateMachine<MetadataApplied> {
+export class Metadata extends RowMachine<MetadataApplied> {
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
   #tables = new Tables()
@@ -35,6 +35,8 @@ export class Metadata implements StateMachine<MetadataApplied> {
   #appliedSlot: Slot = NO_SLOT
 
   constructor(supportedLevels = SUPPORTED_LEVELS) {
+    super()
+    this.stored = this.#tables.stored
     this.supportedLevels = supportedLevels
   }
 
@@ -194,18 +196,6 @@ export class Metadata implements StateMachine<MetadataApplied> {
     if (this.level > this.supportedLevels.max) throw unsupportedLevel(this.level, this.supportedLevels)
   }
 
-  takeRows(): readonly Row[] {
-    return this.#tables.all.flatMap((table) => table.takeRows())
-  }
-
-  allRows(): Iterable<Row> {
-    const byTag = this.#tables.all.toSorted((a, b) => a.tag - b.tag)
-    const parts = byTag.map((table) => table.checkpointRows(this.level))
-    return (function* () {
-      for (const rows of parts) yield* rows
-    })()
-  }
-
   /** The changes that the last `restore` made, as events. */
   takeResetEvents(): readonly MetadataEvent[] {
     const events = [...resetEvents(this.#replaced, this.#tables)]
@@ -213,18 +203,12 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return events
   }
 
-  restore(rows: readonly Row[], applied: AppliedPoint): void {
+  override restore(rows: readonly Row[], applied: AppliedPoint): void {
     this.#replaced = this.#tables
-    this.#tables = new Tables()
+    this.#tables = new Tables(() => this.#checkLevel())
+    this.stored = this.#tables.stored
     this.#appliedSlot = applied.slot
-    const { all } = this.#tables
-    for (const table of all) {
-      table.restore(rows)
-      // The level is in the first table, so this stops before rows that only a newer version can read.
-      this.#checkLevel()
-    }
-    const restoredCount = all.reduce((sum, { size }) => sum + size, 0)
-    invariant(restoredCount === rows.length, 'Each row of the metadata belongs to a table.')
+    super.restore(rows)
   }
 }
 

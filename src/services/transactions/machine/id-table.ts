@@ -1,6 +1,7 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
 import { ownerName, Room, type Owner } from './room.ts'
@@ -85,8 +86,8 @@ export class IdTable extends Table<string, IdState> {
   /** Those of them that are Kafka's, by owner and by their last use. */
   readonly #idle = new Map<string, DeadlineHeap<string>>()
 
-  constructor(tag: number) {
-    super({
+  constructor(stored: StoredState, tag: number) {
+    super(stored, {
       tag,
       keyBytes: (id) => Buffer.from(id),
       encode: (state) => Buffer.from(JSON.stringify(state, ID_FIELDS)),

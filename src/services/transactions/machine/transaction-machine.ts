@@ -1,11 +1,7 @@
-import { fromBytes, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
+import { u64 } from '../../../base/codec/layout.ts'
 import type { GroupId } from '../../../base/ids.ts'
-import {
-  ENTRY_KIND,
-  type Entry,
-  type Row,
-  type StateMachine,
-} from '../../../replication/replica/state-machine.ts'
+import { Cell, RowMachine } from '../../../replication/replica/row-machine.ts'
+import { ENTRY_KIND, type Entry } from '../../../replication/replica/state-machine.ts'
 import { readCommands } from '../../../replication/shards/command-entries.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
@@ -29,8 +25,7 @@ const EVICTABLE_MS = 10 * 60_000
 const EXPIRIES_PER_ENTRY = 1_000
 
 /** The first bytes of the rows' keys. They are stored on disk: do not change them. */
-const TAGS = { counters: 1, ids: 2 }
-const COUNTERS = struct<{ now: number; serial: number }>({ now: u64, serial: u64 })
+const TAGS = { now: 1, ids: 2, serial: 3 }
 
 export type Outcome = 'committed' | 'aborted' | 'timed-out'
 
@@ -42,17 +37,16 @@ export interface AppliedCommands {
 }
 
 /** The replicated state of one shard of transactions. See ../DESIGN.md. */
-export class TransactionMachine implements StateMachine<AppliedCommands> {
-  readonly #ids = new IdTable(TAGS.ids)
-  #now = 0
+export class TransactionMachine extends RowMachine<AppliedCommands> {
+  readonly #ids = new IdTable(this.stored, TAGS.ids)
+  readonly #now = new Cell(this.stored, TAGS.now, u64, 0)
+  readonly #serial = new Cell(this.stored, TAGS.serial, u64, 0)
   #wallMs = 0
-  #serial = 0
-  #isChanged = false
   #decided: { serial: number; outcome: Outcome }[] = []
 
   /** The shard time of the last entry, in milliseconds. */
   get now(): number {
-    return this.#now
+    return this.#now.value
   }
 
   /** The shard time at which a `tick` aborts a transaction. */
@@ -99,41 +93,16 @@ export class TransactionMachine implements StateMachine<AppliedCommands> {
     const { at, wallMs, commands } = readCommands<TransactionCommand>(body, 'transaction', (each) =>
       Object.hasOwn(TRANSACTION_COMMANDS, each),
     )
-    this.#now = Math.max(this.#now, at)
+    this.#now.raise(at)
     this.#wallMs = wallMs
-    this.#isChanged = true
     this.#decided = []
     this.#passTime()
     return { results: commands.map((command) => this.#execute(command)), decided: this.#decided }
   }
 
-  takeRows(): readonly Row[] {
-    if (!this.#isChanged) return []
-    this.#isChanged = false
-    return [this.#countersRow(), ...this.#ids.takeRows()]
-  }
-
-  allRows(): Iterable<Row> {
-    return startingWith(this.#countersRow(), this.#ids.allRows())
-  }
-
-  restore(rows: readonly Row[]): void {
-    const counters = rows.find(({ key }) => key[0] === TAGS.counters)?.value
-    const { now, serial } = counters === undefined ? { now: 0, serial: 0 } : fromBytes(COUNTERS, counters)
-    this.#now = now
-    this.#serial = serial
-    this.#isChanged = false
-    this.#ids.restore(rows)
-  }
-
-  #countersRow(): Row {
-    const value = toBytes(COUNTERS, { now: this.#now, serial: this.#serial })
-    return { key: Buffer.of(TAGS.counters), value }
-  }
-
   #passTime(): void {
     const ids = this.#ids
-    for (const id of ids.timeouts.takeDue(this.#now)) {
+    for (const id of ids.timeouts.takeDue(this.#now.value)) {
       const state = ids.get(id)!
       // The producer does not know of the abort. With its old epoch it would commit the rest of its work as a new transaction.
       const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
@@ -162,7 +131,7 @@ export class TransactionMachine implements StateMachine<AppliedCommands> {
         return undefined
       case 'recover':
         // Participants reject the serials that the lost entries gave out. No shard begins 1,000 transactions in a millisecond.
-        this.#serial = Math.max(this.#serial, this.#wallMs * 1_000)
+        this.#serial.raise(this.#wallMs * 1_000)
         return undefined
       case 'tick':
         return undefined
@@ -216,14 +185,14 @@ export class TransactionMachine implements StateMachine<AppliedCommands> {
       producerId,
       participants: [],
       startedAtMs: this.#wallMs,
-      deadline: this.#now + timeoutMs,
+      deadline: this.#now.value + timeoutMs,
     }
     const participants = [...open.participants, ...missingFrom(state, wanted)]
     if (participants.length > TRANSACTION_LIMITS.participants) return 'too-many-participants'
-    const serial = state.unfinished === undefined ? this.#serial + 1 : state.serial
+    const serial = state.unfinished === undefined ? this.#serial.value + 1 : state.serial
     const grown = { ...state, serial, unfinished: { ...open, participants } }
     if (!this.#makeRoom(grown)) return 'no-room'
-    this.#serial = Math.max(this.#serial, serial)
+    this.#serial.raise(serial)
     return this.#save(grown)
   }
 
@@ -314,9 +283,4 @@ function missingFrom({ unfinished }: IdState, wanted: readonly GroupId[]): Group
   const missing = new Set(wanted)
   for (const participant of unfinished?.participants ?? []) missing.delete(participant)
   return [...missing]
-}
-
-function* startingWith(first: Row, rest: Iterable<Row>): Generator<Row> {
-  yield first
-  yield* rest
 }

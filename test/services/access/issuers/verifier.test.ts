@@ -3,6 +3,7 @@ import { generateKeyPairSync, webcrypto } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
 import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { Authenticator } from '../../../../src/services/access/authenticator.ts'
 import { ALGORITHMS, type JwtIssuer } from '../../../../src/services/access/issuers.ts'
 import type { Identity } from '../../../../src/services/access/principal.ts'
@@ -22,7 +23,7 @@ const START_MS = Date.parse('2030-01-01T00:00:00Z')
 async function startBroker(t: TestContext, given?: TestIssuer, clock = new VirtualClock()) {
   const issuer = given ?? (await TestIssuer.start(t))
   const wallMs = (issuer.nowMs = () => START_MS + clock.nowMs())
-  const table = new AccessTable()
+  const table = new AccessTable(new StoredState())
   const seen = { warnings: 0, withdrawals: 0 }
   const jwts = new JwtVerifier({
     clock,

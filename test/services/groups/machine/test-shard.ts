@@ -97,7 +97,7 @@ export class TestShard {
     if (checkpoint !== undefined) {
       const rows = { checkpoint: [...checkpoint], index: [...this.#index.values()].reverse() }
       assert.deepEqual(rowTexts(rows.index).sort(), rowTexts(rows.checkpoint).sort())
-      assert.deepEqual(rowTexts(this.#replica.allRows()), rowTexts(rows.checkpoint))
+      assert.deepEqual(rowTexts(this.#replica.allRows()).sort(), rowTexts(rows.checkpoint).sort())
       this.#replica.restore(rows[source!])
     }
     assert.equal(JSON.stringify(this.#replica.apply(entry).results), JSON.stringify(this.last.results))

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
 import {
   AGED_KEYS_PER_APPLY_MAX,
@@ -40,7 +41,7 @@ test('the same request with other records for this partition is not taken for a 
 })
 
 test('a key beyond the window is unknown even while it is still held', () => {
-  const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 10 })
+  const table = new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 10 })
   table.set('k', state(1, 1_000))
   assert.ok(table.find('k', 1_100))
   assert.equal(table.find('k', 1_101), undefined)
@@ -48,7 +49,7 @@ test('a key beyond the window is unknown even while it is still held', () => {
 })
 
 test('one apply forgets a bounded number of aged keys, oldest first', () => {
-  const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 1_000 })
+  const table = new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 1_000 })
   const keyCount = AGED_KEYS_PER_APPLY_MAX + 10
   for (let index = 0; index < keyCount; index++) table.set(`k${index}`, state(index + 1, 1_000))
   table.set('young', state(900, 5_000))
@@ -62,20 +63,23 @@ test('one apply forgets a bounded number of aged keys, oldest first', () => {
 })
 
 test('the window holds its count of keys and then forgets the oldest', () => {
-  const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 3 })
+  const table = new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 3 })
   for (const [index, key] of ['a', 'b', 'c', 'd'].entries()) table.set(key, state(index + 1, 1_000))
   assert.equal(table.size, 3)
   assert.equal(table.find('a', 1_000), undefined)
   assert.ok(table.find('d', 1_000))
-  assert.throws(() => new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 0 }), InvariantError)
+  assert.throws(
+    () => new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 0 }),
+    InvariantError,
+  )
 })
 
 test('rows restore the same keys in the order of the log', () => {
-  const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 3 })
+  const table = new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 3 })
   for (const [index, key] of ['z', '__proto__', 'ü', 'a'].entries())
     table.set(key, state(index + 1, 1_000 + index))
   const rows = table.takeRows().filter((row) => row.value !== undefined)
-  const restored = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 3 })
+  const restored = new KeyTable(new StoredState(), { dedupWindowMs: 100, dedupWindowCount: 3 })
   restored.restore([...rows].sort((a, b) => Buffer.compare(a.key, b.key)))
   for (const key of ['__proto__', 'ü', 'a'])
     assert.deepEqual(restored.find(key, 1_000), table.find(key, 1_000))

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { slot } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
@@ -222,7 +223,7 @@ test('under late and repeated writes and markers, trims and restarts, the machin
 })
 
 test('with too many aborted transactions no new one begins, but an open one goes on', () => {
-  const transactions = new PartitionTransactions()
+  const transactions = new PartitionTransactions(new StoredState())
   const open = { producerId: 2, serial: 1 }
   for (let serial = 1; serial <= ABORTED_COUNT.max; serial++)
     transactions.write({ producerId: 1, serial }, serial, serial + 1)
@@ -238,14 +239,15 @@ test('with too many aborted transactions no new one begins, but an open one goes
 })
 
 test('the stretches stay few and even, and bound every timestamp', () => {
-  const [stretches, rows] = [new Stretches(), new RowStore()]
+  const [stored, reloaded] = [new StoredState(), new StoredState()]
+  const [stretches, rows] = [new Stretches(stored), new RowStore()]
   const timeOf = (offset: number) => ((offset * 7_919) % 10_007) - 5_000
   const count = 5 * STRETCHES_MAX
   for (let from = 0; from < count; from++)
     stretches.add({ from, end: from + 1, bytes: MIB, highestMs: timeOf(from), leadMs: timeOf(from) - 1 }, 0)
-  rows.put(stretches.takeRows())
-  const restored = new Stretches()
-  restored.restore(rows.rows)
+  rows.put(stored.takeRows())
+  const restored = new Stretches(reloaded)
+  reloaded.restore(rows.rows)
   const list = restored.upTo(count, 0)
   assert.equal(list.length, STRETCHES_MAX)
   for (const [index, { from, end, bytes, highestMs, leadMs }] of list.entries()) {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import {
   afterAppend,
   decideProducer,
@@ -82,7 +83,7 @@ const idsOf = (table: ProducerTable) =>
   Array.from(table.allRows(), ({ key }) => Buffer.from(key).toString('utf8', 1))
 
 function filled(producerCount: number): ProducerTable {
-  const table = new ProducerTable()
+  const table = new ProducerTable(new StoredState())
   for (let index = 0; index < producerCount; index++) {
     const place = { slot: index + 1, baseOffset: index, appendedAtMs: 10 }
     table.set(`p${index}`, afterAppend(undefined, claim(1, 0), place))
@@ -132,7 +133,7 @@ test('rows restore the same table with the same order of use', () => {
   )
   fc.assert(
     fc.property(steps, (taken) => {
-      const table = new ProducerTable()
+      const table = new ProducerTable(new StoredState())
       for (const [index, [id, epochStep, recordCount]] of taken.entries()) {
         const known = table.get(id)
         const epoch = (known?.epoch ?? 2 ** 40) + (epochStep === 0 ? 1 : 0)
@@ -143,7 +144,7 @@ test('rows restore the same table with the same order of use', () => {
           afterAppend(known, made, { slot: index + 1, baseOffset: 2 ** 50 + index, appendedAtMs: index }),
         )
       }
-      const restored = new ProducerTable()
+      const restored = new ProducerTable(new StoredState())
       restored.restore([...table.takeRows()].sort((a, b) => Buffer.compare(a.key, b.key)))
       assert.deepEqual(idsOf(restored), idsOf(table))
       for (const id of idsOf(table)) assert.deepEqual(restored.get(id), table.get(id))

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { GROUP_ID_MAX, topicId } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../../src/base/topic.ts'
@@ -13,7 +14,7 @@ import { sameBroker } from '../../../../src/services/metadata/machine/commands/c
 import { MemberTable } from '../../../../src/services/metadata/machine/tables/member-table.ts'
 import { brokerInfo, ids, member, placedOn } from '../command-arbitrary.ts'
 
-const brokers = new MemberTable()
+const brokers = new MemberTable(new StoredState())
 for (const id of [1, 2, 3]) brokers.put(member(id))
 
 test('replicas are as many as asked for, on different brokers that are registered', () => {

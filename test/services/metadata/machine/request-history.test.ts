@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { topicId } from '../../../../src/base/ids.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
 import {
@@ -10,7 +11,7 @@ import {
 const T1 = topicId('t1')
 
 function remembered(count: number): FormerRequests {
-  const requests = new FormerRequests()
+  const requests = new FormerRequests(new StoredState())
   for (let at = 1; at <= count; at++)
     requests.remember({ requestId: `r${at}`, topicId: T1, created: at % 2 === 1 })
   return requests
@@ -53,10 +54,10 @@ test('beyond the bound the oldest are forgotten', () => {
 
 test('restoring requires ascending numbers and continues after the last', () => {
   const rows = remembered(3).takeRows()
-  const requests = new FormerRequests()
+  const requests = new FormerRequests(new StoredState())
   requests.restore(rows)
   assert.deepEqual(requests.takeRows(), [], 'What is read has not changed.')
   requests.remember({ requestId: 'next', topicId: T1, created: true })
   assert.equal(requests.find('next')?.number, 4)
-  assert.throws(() => new FormerRequests().restore(rows.toReversed()), InvariantError)
+  assert.throws(() => new FormerRequests(new StoredState()).restore(rows.toReversed()), InvariantError)
 })

@@ -21,13 +21,13 @@ const entry: TopicEntry = {
   alteredBy: undefined,
 }
 
-const takeRows = (tables: Tables) => tables.all.flatMap((table) => table.takeRows())
+const takeRows = (tables: Tables) => tables.stored.takeRows()
 
 /** New tables with the rows that changed in these. */
 function reread(tables: Tables): Tables {
   const rows = takeRows(tables)
   const restored = new Tables()
-  for (const table of restored.all) table.restore(rows)
+  restored.stored.restore(rows)
   return restored
 }
 
@@ -57,7 +57,7 @@ test('keys are those that were written to disk, and a checkpoint has them in ord
   tables.topics.put({ ...entry, topic: { ...entry.topic, name: 'ab' } })
   const hex = ({ key }: Row) => Buffer.from(key).toString('hex')
   assert.deepEqual(takeRows(tables).map(hex), ['020102', '02000a', '020002', '05000000000102', '036162'])
-  assert.deepEqual(Array.from(tables.members.checkpointRows(2), hex), ['020002', '02000a', '020102'])
+  assert.deepEqual(Array.from(tables.members.allRows(), hex), ['020002', '02000a', '020102'])
   tables.topics.delete('ab')
   assert.deepEqual(takeRows(tables), [{ key: Buffer.from('036162', 'hex'), value: undefined }])
 })

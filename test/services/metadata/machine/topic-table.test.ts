@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { StoredState } from '../../../../src/replication/replica/row-machine.ts'
 import { groupId, topicId } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import {
@@ -11,7 +12,7 @@ import { pluck } from '../../../support/lists.ts'
 import { placedOn } from '../command-arbitrary.ts'
 
 function tableOf(names: readonly string[]): TopicTable {
-  const table = new TopicTable()
+  const table = new TopicTable(new StoredState(), () => 1)
   for (const [index, name] of names.entries()) {
     const partitions = [placedOn(0, index + 1)]
     const about = { config: DEFAULT_TOPIC_CONFIG, createdAtMs: 0, revision: 1 }

@@ -165,5 +165,7 @@ export class ShardObserver {
 }
 
 function rowsOf(machine: ShardMachine): string {
-  return Array.from(machine.allRows(), ({ key, value }) => `${String(key)}=${String(value)}`).join(' ')
+  return Array.from(machine.allRows(), ({ key, value }) => `${String(key)}=${String(value)}`)
+    .sort()
+    .join(' ')
 }

@@ -1,6 +1,6 @@
 import { asBuffer } from '../../../../base/codec/bytes.ts'
 import { mapped, remainingBytes } from '../../../../base/codec/layout.ts'
-import type { Row } from '../../../../replication/replica/state-machine.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { Participation, participationError } from '../../../log/port/participation.ts'
 import type { TransactionRef } from '../../../log/port/transaction.ts'
 import { KAFKA_GROUP_LIMITS, type KafkaOffset } from '../../port/kafka.ts'
@@ -56,28 +56,26 @@ interface Modes {
   readonly kafka: KafkaOffsets
 }
 
-export function isStagingRow({ key }: Row): boolean {
-  return key[0] === TAGS.open || key[0] === TAGS.ended
-}
-
 /** Holds what transactions write to a shard, until their markers arrive. See "Transactions" in ../DESIGN.md. */
 export class Staging {
   readonly #state: ShardState
   readonly #partitions: OrderedPartitions
   readonly #modes: Modes
-  readonly #transactions = new Participation<Staged>({
-    tags: TAGS,
-    held: STAGED,
-    finish: ({ held }, isCommit) => held.forEach((item) => this.#finish(item, isCommit)),
-  })
+  readonly #transactions: Participation<Staged>
 
-  /** The state has been loaded from the other rows. */
-  constructor(state: ShardState, partitions: OrderedPartitions, modes: Modes, rows: readonly Row[]) {
+  /** `stored` must restore the rows of the state first. */
+  constructor(stored: StoredState, state: ShardState, partitions: OrderedPartitions, modes: Modes) {
     this.#state = state
     this.#partitions = partitions
     this.#modes = modes
-    this.#transactions.restore(rows)
-    for (const { held } of this.#transactions.open()) for (const item of held) this.#hold(item)
+    this.#transactions = new Participation(stored, {
+      tags: TAGS,
+      held: STAGED,
+      finish: ({ held }, isCommit) => held.forEach((item) => this.#finish(item, isCommit)),
+    })
+    stored.onRestore(() => {
+      for (const { held } of this.#transactions.open()) for (const item of held) this.#hold(item)
+    })
   }
 
   open(): Iterable<TransactionRef> {
@@ -142,16 +140,6 @@ export class Staging {
     const staged = this.#state.staged.get(command.delivery)
     if (staged === undefined) return command
     return { ...command, runs: toRuns(recordsInRuns(command.runs).filter(isNotIn(staged))) }
-  }
-
-  takeRows(): Row[] {
-    return this.#transactions.takeRows()
-  }
-
-  /** As of now. Equal states give the same rows in the same order. */
-  allRows(): () => Row[] {
-    const tables = this.#transactions.allRows()
-    return () => tables.flatMap((rows) => [...rows]).sort((a, b) => Buffer.compare(a.key, b.key))
   }
 
   #refusal(transaction: TransactionRef): ShardRefusal | undefined {

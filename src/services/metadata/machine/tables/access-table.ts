@@ -1,3 +1,4 @@
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { Credentials } from '../../../access/authenticator.ts'
 import type { Issuer } from '../../../access/issuers.ts'
 import type { Key } from '../../../access/keys.ts'
@@ -42,8 +43,13 @@ class IssuerTable extends JsonTable<string, Issuer> {
 
 /** The cluster's keys and issuers. */
 export class AccessTable implements Credentials {
-  readonly keyTable = new KeyTable({ tag: 6, keyOf: ({ id }) => id })
-  readonly issuerTable = new IssuerTable({ tag: 7, keyOf: ({ name }) => name })
+  readonly keyTable: KeyTable
+  readonly issuerTable: IssuerTable
+
+  constructor(stored: StoredState) {
+    this.keyTable = new KeyTable(stored, { tag: 6, keyOf: ({ id }) => id })
+    this.issuerTable = new IssuerTable(stored, { tag: 7, keyOf: ({ name }) => name })
+  }
 
   get isEmpty(): boolean {
     return this.keyTable.byHash.size === 0 && this.issuerTable.size === 0

@@ -1,5 +1,6 @@
 import { asBuffer } from '../../../../base/codec/bytes.ts'
 import { invariant } from '../../../../base/invariant.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { Row } from '../../../../replication/replica/state-machine.ts'
 import { Table } from '../../../../replication/replica/table.ts'
 
@@ -11,22 +12,25 @@ interface JsonFormat<Key, Value> {
   readonly keyBytes?: (key: Key) => Uint8Array
   /** Fills in what a row omits: fields that are undefined, and defaults. */
   readonly complete?: (stored: Value) => Value
-  /** The value without what brokers at this feature level cannot read. */
-  readonly atLevel?: (value: Value, level: number) => Value
+  /** Checkpoints travel to other brokers, so their values omit what brokers at the active feature level cannot read. */
+  readonly portable?: () => (value: Value) => Value
 }
 
 /** A table of the metadata. Each value contains its key, and is stored as JSON. */
 export class JsonTable<Key extends string | number, Value> extends Table<Key, Value> {
   readonly #format: Required<Omit<JsonFormat<Key, Value>, 'tag' | 'complete'>>
 
-  constructor({
-    tag,
-    keyOf,
-    keyBytes = (key) => Buffer.from(String(key)),
-    complete = (stored) => stored,
-    atLevel = (value) => value,
-  }: JsonFormat<Key, Value>) {
-    super({
+  constructor(
+    stored: StoredState,
+    {
+      tag,
+      keyOf,
+      keyBytes = (key) => Buffer.from(String(key)),
+      complete = (value) => value,
+      portable = () => (value) => value,
+    }: JsonFormat<Key, Value>,
+  ) {
+    super(stored, {
       tag,
       keyBytes,
       encode: (value) => Buffer.from(JSON.stringify(value)),
@@ -37,24 +41,24 @@ export class JsonTable<Key extends string | number, Value> extends Table<Key, Va
         return [keyOf(value), value]
       },
     })
-    this.#format = { keyOf, keyBytes, atLevel }
+    this.#format = { keyOf, keyBytes, portable }
   }
 
   put(value: Value): void {
     this.set(this.#format.keyOf(value), value)
   }
 
-  /** Like `allRows`, in key order. Checkpoints travel to other brokers, so they follow the feature level as commands do. */
-  checkpointRows(level: number): Iterable<Row> {
+  /** In key order, as the index returns them. `FormerRequests` relies on that. */
+  override allRows(): Iterable<Row> {
     const sorted = Array.from(this.entries, ([key, value]) => ({ bytes: this.#format.keyBytes(key), value }))
       .sort((a, b) => Buffer.compare(a.bytes, b.bytes))
       .map(({ value }) => value)
-    return this.#rowsAt(level, sorted)
+    const portable = this.#format.portable()
+    return { [Symbol.iterator]: () => this.#rowsOf(sorted, portable) }
   }
 
-  *#rowsAt(level: number, values: readonly Value[]): Generator<Row> {
-    const { keyOf, atLevel } = this.#format
-    for (const value of values) yield this.rowOf(keyOf(value), atLevel(value, level))
+  *#rowsOf(values: readonly Value[], portable: (value: Value) => Value): Generator<Row> {
+    for (const value of values) yield this.rowOf(this.#format.keyOf(value), portable(value))
   }
 }
 

@@ -1,12 +1,13 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { Member } from '../../../../base/topic.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
 /** All brokers. Removed ones are kept so that their stores cannot rejoin. */
 export class MemberTable extends JsonTable<BrokerId, Member> {
-  constructor() {
-    super({ tag: 2, keyOf: ({ id }) => id, keyBytes: (id) => numberBytes(id, 2) })
+  constructor(stored: StoredState) {
+    super(stored, { tag: 2, keyOf: ({ id }) => id, keyBytes: (id) => numberBytes(id, 2) })
   }
 
   /** Like `get`, but excludes removed brokers. */

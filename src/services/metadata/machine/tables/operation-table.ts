@@ -2,6 +2,7 @@ import type { BrokerId, GroupId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { KeyHash } from '../../../log/port/key-hash.ts'
 import type { Operation, OperationState } from '../../port/operation.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
 /** Further operations are rejected with 'overloaded'. */
@@ -34,8 +35,8 @@ export interface OperationEnd {
 export class OperationTable extends JsonTable<string, OperationEntry> {
   readonly #running = new Map<string, Operation>()
 
-  constructor() {
-    super({
+  constructor(stored: StoredState) {
+    super(stored, {
       tag: 4,
       keyOf: ({ operation }) => operation.id,
       keyBytes: (id) => numberBytes(Number(id.slice(2)), 4),

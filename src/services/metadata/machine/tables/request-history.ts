@@ -1,5 +1,6 @@
 import type { TopicId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable, numberBytes } from './json-table.ts'
 
 /** The oldest requests are dropped first. Retries come within seconds, in which far fewer topics change. */
@@ -23,8 +24,8 @@ export class FormerRequests extends JsonTable<number, FormerRequest> {
   readonly #byId = new Map<string, FormerRequest>()
   #lastNumber = 0
 
-  constructor() {
-    super({ tag: 5, keyOf: ({ number }) => number, keyBytes: (number) => numberBytes(number, 6) })
+  constructor(stored: StoredState) {
+    super(stored, { tag: 5, keyOf: ({ number }) => number, keyBytes: (number) => numberBytes(number, 6) })
   }
 
   find(requestId: string): FormerRequest | undefined {

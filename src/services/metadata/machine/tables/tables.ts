@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../../base/topic.ts'
+import { StoredState } from '../../../../replication/replica/row-machine.ts'
 import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
 import { webhookKey, type Webhook } from '../../port/webhook.ts'
@@ -40,25 +41,27 @@ const UNFORMED: ClusterEntry = {
 
 /** The state that commands change. */
 export class Tables {
+  readonly stored = new StoredState()
   /** One row, whose key is just the tag. */
-  readonly #cluster = new JsonTable<'', ClusterEntry>({ tag: 1, keyOf: () => '' })
-  readonly members = new MemberTable()
-  readonly topics = new TopicTable()
-  readonly operations = new OperationTable()
-  readonly formerRequests = new FormerRequests()
-  readonly access = new AccessTable()
-  readonly webhooks = new JsonTable<string, Webhook>({ tag: 8, keyOf: webhookKey })
-  /** Tags 1 to 8 are taken. The cluster comes first, because its row holds the feature level. */
-  readonly all = [
-    this.#cluster,
-    this.members,
-    this.operations,
-    this.formerRequests,
-    this.topics,
-    this.access.keyTable,
-    this.access.issuerTable,
-    this.webhooks,
-  ]
+  readonly #cluster = new JsonTable<'', ClusterEntry>(this.stored, { tag: 1, keyOf: () => '' })
+  readonly members: MemberTable
+  readonly topics: TopicTable
+  readonly operations: OperationTable
+  readonly formerRequests: FormerRequests
+  readonly access: AccessTable
+  readonly webhooks: JsonTable<string, Webhook>
+
+  /** A restore calls `checkLevel` before it reads rows that only a newer version may understand. */
+  constructor(checkLevel: () => void = () => {}) {
+    const { stored } = this
+    stored.onRestore(checkLevel)
+    this.members = new MemberTable(stored)
+    this.topics = new TopicTable(stored, () => this.cluster.level)
+    this.operations = new OperationTable(stored)
+    this.formerRequests = new FormerRequests(stored)
+    this.access = new AccessTable(stored)
+    this.webhooks = new JsonTable<string, Webhook>(stored, { tag: 8, keyOf: webhookKey })
+  }
 
   get cluster(): ClusterEntry {
     return this.#cluster.get('') ?? UNFORMED

@@ -10,6 +10,7 @@ import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../../base/topic-sett
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { assignedBrokers } from '../../placement/placement-change.ts'
 import { settingsAt } from '../topic-config.ts'
+import type { StoredState } from '../../../../replication/replica/row-machine.ts'
 import { JsonTable } from './json-table.ts'
 
 /**
@@ -45,15 +46,17 @@ export class TopicTable extends JsonTable<string, TopicEntry> {
   readonly #createdCounts = new Map<string, number>()
   readonly #changing = new Set<GroupId>()
 
-  constructor() {
-    super({
+  constructor(stored: StoredState, activeLevel: () => number) {
+    super(stored, {
       tag: 3,
       keyOf: ({ topic }) => topic.name,
       complete: completeEntry,
-      atLevel: (entry, level) => ({
-        ...entry,
-        topic: { ...entry.topic, config: settingsAt(level, entry.topic.config) },
-      }),
+      portable:
+        (level = activeLevel()) =>
+        (entry) => ({
+          ...entry,
+          topic: { ...entry.topic, config: settingsAt(level, entry.topic.config) },
+        }),
     })
   }
 

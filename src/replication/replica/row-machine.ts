@@ -1,0 +1,142 @@
+import { fromBytes, toBytes, type Layout } from '../../base/codec/layout.ts'
+import { invariant } from '../../base/invariant.ts'
+import type { AppliedPoint, Entry, Row, StateMachine } from './state-machine.ts'
+
+/** A piece of a machine's state that is stored as rows: usually a `Cell` or a `Table`. */
+export interface StoredPart {
+  /** The rows that changed since the last call. */
+  takeRows(): readonly Row[]
+  /** All rows as of now, even if the caller iterates later. */
+  allRows(): Iterable<Row>
+  /** Replaces the part's state. */
+  restore(rows: readonly Row[]): void
+}
+
+const NO_ROWS: readonly Row[] = []
+
+/** All stored state of one machine. Each part adds itself when it is created, so none can be missing from the rows. */
+export class StoredState {
+  readonly #byTag = new Map<number, StoredPart>()
+  /** What `restore` does, in the order of definition. */
+  readonly #steps: (StoredPart | (() => void))[] = []
+  #changed: StoredPart[] = []
+
+  /** A tag is the first byte of a row's key. It is stored on disk, and belongs to one part. */
+  add(part: StoredPart, tags: readonly number[]): void {
+    for (const tag of tags) {
+      invariant(!this.#byTag.has(tag), 'Each tag of a state machine is used once.', tag)
+      this.#byTag.set(tag, part)
+    }
+    this.#steps.push(part)
+  }
+
+  /** Rebuilds what is derived from rows. It runs when the parts that were created before this call have been restored. */
+  onRestore(rebuild: () => void): void {
+    this.#steps.push(rebuild)
+  }
+
+  /** A part calls this at its first change after its `takeRows`. */
+  noteChange(part: StoredPart): void {
+    this.#changed.push(part)
+  }
+
+  takeRows(): readonly Row[] {
+    const changed = this.#changed
+    if (changed.length === 0) return NO_ROWS
+    this.#changed = []
+    return changed.length === 1 ? changed[0]!.takeRows() : changed.flatMap((part) => part.takeRows())
+  }
+
+  allRows(): Iterable<Row> {
+    const lists = [...new Set(this.#byTag.values())].map((part) => part.allRows())
+    return {
+      *[Symbol.iterator]() {
+        for (const rows of lists) yield* rows
+      },
+    }
+  }
+
+  restore(rows: readonly Row[]): void {
+    const byPart = new Map<StoredPart | undefined, Row[]>()
+    for (const row of rows) {
+      const part = this.#byTag.get(row.key[0]!)
+      if (byPart.get(part)?.push(row) === undefined) byPart.set(part, [row])
+    }
+    for (const step of this.#steps) {
+      if (typeof step === 'function') step()
+      else step.restore(byPart.get(step) ?? NO_ROWS)
+    }
+    // This check comes last, because a step may have a better explanation, such as a newer feature level.
+    invariant(!byPart.has(undefined), 'Each row belongs to a part of its state machine.')
+    this.#changed = []
+  }
+}
+
+/** One immutable value in a state machine. It has a row unless it is the initial value. */
+export class Cell<Value> implements StoredPart {
+  readonly #stored: StoredState
+  readonly #key: Buffer
+  readonly #layout: Layout<Value>
+  readonly #initial: Value
+  #value: Value
+  #isChanged = false
+
+  constructor(stored: StoredState, tag: number, layout: Layout<Value>, initial: Value) {
+    stored.add(this, [tag])
+    this.#stored = stored
+    this.#key = Buffer.of(tag)
+    this.#layout = layout
+    this.#value = this.#initial = initial
+  }
+
+  get value(): Value {
+    return this.#value
+  }
+
+  set(value: Value): void {
+    if (value === this.#value) return
+    this.#value = value
+    if (!this.#isChanged) this.#stored.noteChange(this)
+    this.#isChanged = true
+  }
+
+  /** For a number that never falls. */
+  raise(this: Cell<number>, value: number): void {
+    if (value > this.#value) this.set(value)
+  }
+
+  takeRows(): readonly Row[] {
+    this.#isChanged = false
+    return [this.allRows()[0] ?? { key: this.#key, value: undefined }]
+  }
+
+  allRows(): readonly Row[] {
+    if (this.#value === this.#initial) return NO_ROWS
+    return [{ key: this.#key, value: toBytes(this.#layout, this.#value) }]
+  }
+
+  restore([row]: readonly Row[]): void {
+    this.#value = row === undefined ? this.#initial : fromBytes(this.#layout, row.value!)
+    this.#isChanged = false
+  }
+}
+
+/** The base of every state machine. A subclass keeps its state in the cells and tables of `stored`, and writes `apply`. */
+export abstract class RowMachine<Result> implements StateMachine<Result> {
+  /** A machine that replaces its parts in `restore` must replace this too. */
+  protected stored = new StoredState()
+
+  abstract apply(entry: Entry): Result
+
+  takeRows(): readonly Row[] {
+    return this.stored.takeRows()
+  }
+
+  allRows(): Iterable<Row> {
+    return this.stored.allRows()
+  }
+
+  restore(rows: readonly Row[], _applied?: AppliedPoint): void {
+    this.stored.restore(rows)
+  }
+}
