@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { sh } from '../../src/base/codec/shell-word.ts'
 import { GRANT } from '../../src/services/access/grants.ts'
 import { KEY_NAME } from '../../src/services/access/principal.ts'
 import { caller, logIn } from '../api/caller.ts'
@@ -96,7 +97,7 @@ function Secret({ created }: { created: Schemas['CreatedKey'] }) {
       </p>
       <div class="field">
         <span>Try it: this {purpose}</span>
-        <CodeLine code={`export SYNOD_KEY=${key}\n${command}`} />
+        <CodeLine code={sh`export SYNOD_KEY=${key}\n` + command} />
       </div>
       {behind && <p class="note attention">{behind}</p>}
     </SecretDialog>

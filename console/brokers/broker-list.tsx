@@ -1,3 +1,4 @@
+import { sh } from '../../src/base/codec/shell-word.ts'
 import { cluster } from '../api/cluster.ts'
 import { currentBroker } from '../api/connection.ts'
 import type { Schemas } from '../api/types.ts'
@@ -38,7 +39,7 @@ export function BrokerList() {
             command takes <a href={docsLink('backup')}>a backup</a> while the cluster runs. The cluster does
             not know whether you have one.
           </p>
-          <CodeLine code={`synod backup create ./backups --url ${currentBroker.value.url}`} />
+          <CodeLine code={sh`synod backup create ./backups --url ${currentBroker.value.url}`} />
         </div>
       </Section>
     </>

@@ -1,3 +1,4 @@
+import { sh } from '../../src/base/codec/shell-word.ts'
 import { progressName, redriveCommand, unredrivenText } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { problemIn } from '../api/problem.ts'
@@ -39,7 +40,7 @@ export function DeadLetters({ group, topic }: { group: LoadedGroup; topic: strin
       <p class="muted">
         This command copies those of this group back to {group.topic}, where every group gets them:
       </p>
-      <CodeLine code={`${redriveCommand(group)} --url ${currentBroker.value.url}`} />
+      <CodeLine code={redriveCommand(group) + sh` --url ${currentBroker.value.url}`} />
     </div>
   )
 }

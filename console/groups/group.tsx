@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { shellWord } from '../../src/base/codec/shell-word.ts'
+import { sh } from '../../src/base/codec/shell-word.ts'
 import { LAG_HISTORY, progressCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
@@ -186,7 +186,7 @@ function Workers({ group }: { group: LoadedGroup }) {
           Start no worker here, or the redrive skips what that worker takes. Look at the dead letters in{' '}
           <a href={topicLink(topic)}>{topic}</a>, and copy them back with this command:
         </p>
-        <CodeLine code={`${redrive} --url ${currentBroker.value.url}`} />
+        <CodeLine code={redrive + sh` --url ${currentBroker.value.url}`} />
       </div>
     )
   return (
@@ -205,7 +205,7 @@ function Workers({ group }: { group: LoadedGroup }) {
             <a href={topicLink(topic)}>{topic}</a>:
           </p>
           <CodeLine
-            code={`synod work ${topic} --group ${shellWord(name)} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}
+            code={sh`synod work ${topic} --group ${name} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}
           />
         </>
       )}

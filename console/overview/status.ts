@@ -1,3 +1,4 @@
+import { sh } from '../../src/base/codec/shell-word.ts'
 import { majority } from '../../src/base/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
@@ -248,7 +249,7 @@ const operation: Rule = (situation) => {
       first.problem ?? false,
       others.length > 0 &&
         `${plural(others.length, 'other operation is', 'other operations are')} running too.`,
-      `Follow it with \`synod operation wait ${first.id}\`.`,
+      sh`Follow it with \`synod operation wait ${first.id}\`.`,
     ],
   }
 }

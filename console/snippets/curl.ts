@@ -1,4 +1,4 @@
-import { shellWord } from '../../src/base/codec/shell-word.ts'
+import { multilineWord, sh } from '../../src/base/codec/shell-word.ts'
 import { base64Of, decoded, given, KEY_VARIABLE, urlOf, type Call } from './call.ts'
 
 const KEY_HEADER = `-H "Authorization: Bearer $${KEY_VARIABLE}"`
@@ -6,7 +6,7 @@ const LINE_MAX = 80
 /** Linux limits one argument to 128 KiB, and a character takes up to three bytes. */
 const ARGUMENT_MAX = 40_000
 /** A terminal would change or act on these characters when they are pasted. */
-const UNPRINTABLE = /[^\P{Cc}\n]/u
+const UNPRINTABLE = /[^\P{Cc}\n]|[\p{Bidi_Control}\u2028\u2029]/u
 
 /** A command for any POSIX shell that sends exactly the bytes of the call. */
 export function curlOf(call: Call): string {
@@ -15,23 +15,23 @@ export function curlOf(call: Call): string {
   const command = ['curl']
   if (call.isStream === true) command.push('-N')
   if (method !== ((body ?? call.file) === undefined ? 'GET' : 'POST')) command.push('-X', method)
-  const parts = [[...command, shellWord(urlOf(call))].join(' ')]
+  const parts = [sh`${command} ${urlOf(call)}`]
   if (call.needsKey === true) parts.push(KEY_HEADER)
   // curl drops a header that ends in a colon, and sends one that ends in a semicolon as empty.
   for (const [name, value] of given(call.headers))
-    parts.push(`-H ${shellWord(value === '' ? `${name};` : `${name}: ${value}`)}`)
-  if (call.file !== undefined) parts.push(`--data-binary ${shellWord(`@${call.file}`)}`)
+    parts.push(sh`-H ${value === '' ? `${name};` : `${name}: ${value}`}`)
+  if (call.file !== undefined) parts.push(sh`--data-binary ${`@${call.file}`}`)
   if (body === undefined) return joined(parts)
   if (typeof body !== 'string' || body.length > ARGUMENT_MAX || UNPRINTABLE.test(body))
-    return `echo ${base64Of(body)} | base64 --decode |\n  ${joined([...parts, '--data-binary @-'])}`
+    return sh`echo ${base64Of(body)} | base64 --decode |\n  ` + joined([...parts, '--data-binary @-'])
   // After -d, a leading @ would name a file.
-  return joined([...parts, `${body.startsWith('@') ? '--data-raw' : '-d'} ${shellWord(body)}`])
+  return joined([...parts, `${body.startsWith('@') ? '--data-raw' : '-d'} ${multilineWord(body)}`])
 }
 
 /** The command for a WebSocket, which most builds of curl do not speak. */
 export function wscatOf(call: Call): string {
-  const url = shellWord(urlOf(call).replace(/^http/, 'ws'))
-  return joined([`npx wscat -c ${url}`, ...(call.needsKey === true ? [KEY_HEADER] : [])])
+  const url = urlOf(call).replace(/^http/, 'ws')
+  return joined([sh`npx wscat -c ${url}`, ...(call.needsKey === true ? [KEY_HEADER] : [])])
 }
 
 function joined(parts: readonly string[]): string {

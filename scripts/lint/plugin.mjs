@@ -2,6 +2,7 @@
 // the file it resolves to, so it would need one copy of each rule for every folder depth.
 import { dirname, join, relative } from 'node:path'
 import { BANNED_PACKAGES, ONLY, ORDER } from './layers.mjs'
+import { suggestedCommands } from './suggested-commands.mjs'
 
 const contains = (part, path) => path === part || path.startsWith(`${part}/`)
 const nearest = (table, file) =>
@@ -56,4 +57,7 @@ function create(context) {
   }
 }
 
-export default { meta: { name: 'synod' }, rules: { layers: { create } } }
+export default {
+  meta: { name: 'synod' },
+  rules: { layers: { create }, 'suggested-commands': suggestedCommands },
+}

@@ -1,3 +1,4 @@
+import { sh } from './codec/shell-word.ts'
 import type { ERRORS } from './error-codes.ts'
 import { describeDifferences, type ConfigProblem, type Difference } from './settings.ts'
 import { AUDIT_TOPIC, isInternalTopic, RESERVED_TOPIC_PREFIX } from './topic.ts'
@@ -65,7 +66,7 @@ export function rejectInternalTopic(name: string): void {
   if (!isInternalTopic(name)) return
   if (name === AUDIT_TOPIC)
     throw new SynodError('invalid-parameter', `The topic ${name} is read-only: only the brokers change it.`, {
-      hint: `Read it with: synod tail ${name} --from earliest`,
+      hint: sh`Read it with: synod tail ${name} --from earliest`,
     })
   throw new SynodError(
     'invalid-parameter',

@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { rejectInternalTopic, SynodError } from '../../base/errors.ts'
 import {
   AUDIT_TOPIC,
@@ -136,8 +137,8 @@ function autoCreate(caller: Caller, name: string, spec: TopicSpec): Promise<Topi
 export function topicNotFound(caller: Caller, name: string, config?: object): SynodError {
   const { ports, principal } = caller
   const near = ports.topics.suggest(name, (topic) => permits(principal.grants, 'see-topic', { topic }))
-  const body = config === undefined ? '' : ` -d '${JSON.stringify({ config })}'`
-  const create = `curl -X PUT ${hintUrl(caller)}/v1/topics/${name}${body}`
+  const body = config === undefined ? [] : ['-d', JSON.stringify({ config })]
+  const create = sh`curl -X PUT ${`${hintUrl(caller)}/v1/topics/${name}`} ${body}`
   return new SynodError('topic-not-found', `There is no topic '${name}'.`, {
     hint:
       near === undefined ? `Create it: ${create}` : `Did you mean '${near}'? If not, create it: ${create}`,

@@ -1,4 +1,57 @@
-/** Quotes the text as one word of a suggested command, unless it is safe as it is. */
-export function shellWord(text: string): string {
-  return /^[\w%+,./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
+// Commands that Synod suggests are pasted into an administrator's shell, and their values often come from another tenant.
+
+const PLAIN_WORD = /^[\w%+,./:@-]+$/
+/** Characters that a terminal obeys or hides, so that the reader would run something else than what the screen shows. */
+const HIDDEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/u
+const ENDS_WITH_OPTION = /(?:^|\s)-[\w-]+ $/
+
+/**
+ * The template of every suggested command: sh`synod group show ${topic} ${name}`. Each value becomes one word on one line, so write no
+ * quotes around it. A list becomes one word per item, such as `['--until', time]`; an empty list also removes the space before it.
+ * The lint rule `synod/suggested-commands` finds commands without this template.
+ */
+export function sh(
+  literals: TemplateStringsArray,
+  ...values: readonly (string | number | readonly (string | number)[])[]
+): string {
+  return values.reduce<string>((before, value, index) => {
+    const after = literals[index + 1]!
+    if (typeof value !== 'object') return before + shellWord(asArgument(value, before)) + after
+    const words = value.map((each) => shellWord(String(each)))
+    return (words.length === 0 ? before.replace(/ $/, '') : before) + words.join(' ') + after
+  }, literals[0]!)
+}
+
+/** A program would take an argument that begins with `-` for an option. No name may begin that way, so it is a path. */
+function asArgument(value: string | number, before: string): string {
+  const isArgument = before.endsWith(' ') && !ENDS_WITH_OPTION.test(before)
+  return isArgument && typeof value === 'string' && /^-./.test(value) ? `./${value}` : String(value)
+}
+
+function shellWord(text: string): string {
+  if (PLAIN_WORD.test(text)) return text
+  return HIDDEN.test(text) ? escaped(text) : quotedWord(text)
+}
+
+/** Like a value of `sh`, but it keeps line feeds and tabs, for the body of a request. */
+export function multilineWord(text: string): string {
+  return /[\t\n]/.test(text) && !HIDDEN.test(text.replaceAll(/[\t\n]/g, ''))
+    ? quotedWord(text)
+    : shellWord(text)
+}
+
+/** Between single quotes, fish reads `\\` and `\'` as escapes. Such a backslash goes outside the quotes, where all shells agree. */
+function quotedWord(text: string): string {
+  return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, (special) => `'\\${special}'`)}'`
+}
+
+/** The result has no quote of the text, so it is harmless even in a shell that does not know `$'…'`. */
+function escaped(text: string): string {
+  const hex = (byte: number) => `\\x${byte.toString(16).padStart(2, '0')}`
+  const characters = Array.from(text, (each) =>
+    HIDDEN.test(each) || `'\\`.includes(each)
+      ? Array.from(new TextEncoder().encode(each), hex).join('')
+      : each,
+  )
+  return `$'${characters.join('')}'`
 }

@@ -1,6 +1,7 @@
 import { createPrivateKey, type X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { checkServerIdentity, type ConnectionOptions, type TlsOptions } from 'node:tls'
+import { sh } from '../codec/shell-word.ts'
 import { SynodError } from '../errors.ts'
 import { dialOptions, listenOptions, type Pems, type Port } from './tls-options.ts'
 import { binaryFault, hasExpired, parseCertificates, pemOf, trustAnchors } from './trust-anchors.ts'
@@ -41,7 +42,7 @@ export function loadCertificates(port: Port, files: TlsFiles, dialledHost?: stri
       throw invalid(
         `${port}.tls.${setting} ${files[setting]} cannot be used: ${reasonOf(error)}.`,
         isDenied
-          ? `Give the file to the broker's user, for example: chown synod ${files[setting]}`
+          ? sh`Give the file to the broker's user, for example: chown synod ${files[setting]!}`
           : undefined,
       )
     }

@@ -1,5 +1,6 @@
 import { readFileSync, statSync } from 'node:fs'
 import { isIP } from 'node:net'
+import { sh } from '../../base/codec/shell-word.ts'
 import { brokerId, type BrokerId } from '../../base/ids.ts'
 import type { ValidSettings } from './schema.ts'
 
@@ -74,7 +75,7 @@ function readSecretFile(file: string, report: ReportProblem): string | undefined
   const { mode, uid } = statSync(file)
   // As in PostgreSQL, root may let a group read its file. Kubernetes mounts secrets that way.
   if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0 && process.platform !== 'win32')
-    report(`${file} can be read by others: run chmod 600 ${file}.`)
+    report(`${file} can be read by others: run ${sh`chmod 600 ${file}`}.`)
   return text
 }
 

@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
 import type { RewindGroups } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
@@ -298,7 +299,7 @@ function checkNothingEmptied({ partitions, lostBrokers }: RecoveryPlan): void {
   if (count === 0) return
   throw refusal(
     `${count} of the partitions have no copy outside broker ${lostBrokers.join(', ')}, and would start empty.`,
-    `Start every broker that still has its data. If these are all lost, add --lost ${lostBrokers.join(',')}.`,
+    sh`Start every broker that still has its data. If these are all lost, add --lost ${lostBrokers.join(',')}.`,
   )
 }
 

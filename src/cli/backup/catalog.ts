@@ -1,5 +1,5 @@
 // The backups of a target, and which of them a user means.
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import { isMatch } from '../../services/access/rules.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import {
@@ -96,7 +96,7 @@ export async function readCatalog(
 
 export function noBackupError({ target }: BackupStore): CommandError {
   return new CommandError(EXIT.refused, `${target} holds no backup.`, {
-    hint: `To take one, run: synod backup create ${shellWord(target)}`,
+    hint: sh`To take one, run: synod backup create ${target}`,
   })
 }
 
@@ -119,7 +119,7 @@ export async function chooseBackup(
       : patterns.every((pattern) => topics.some(({ name }) => isMatch(pattern, name))),
   )
   const chosen = fitting.find(({ createdAt }) => until !== undefined && createdAt >= until) ?? fitting.at(-1)
-  const listHint = `See them with: synod backup list ${shellWord(store.target)}`
+  const listHint = sh`See them with: synod backup list ${store.target}`
   // The damaged one may be the one that the user means.
   const damaged = catalog.damaged.findLast((id) => id.startsWith(start) && id > (chosen?.id ?? ''))
   if (damaged !== undefined)

@@ -1,4 +1,5 @@
 // Decides what a restore does, and finds every foreseeable problem before anything is written.
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { majority } from '../../base/majority.ts'
 import { isCompacted } from '../../base/topic-settings.ts'
@@ -65,7 +66,7 @@ export async function planRestore(
   const nameOf = (name: string): string => rename.get(name) ?? name
   checkNames(saved, rename)
   const identity = JSON.stringify([until, saved.map(({ name }) => [name, nameOf(name)])])
-  const options = `--backup ${backup.id}${until === undefined ? '' : ` --until ${until}`}`
+  const options = sh`--backup ${backup.id} ${until === undefined ? [] : ['--until', until]}`
   const origin = `restore ${options} (${sha256Of(identity).slice(0, 8)})`
   const existing = new Map((await listTopics(job.cluster)).map((topic) => [topic.name, topic]))
   const states = statesOf(
@@ -142,7 +143,7 @@ function statesOf(
       EXIT.refused,
       `The cluster already has ${namesText(taken)}, so nothing was restored.`,
       {
-        hint: `A restore never overwrites a topic. Delete it first, choose others with --topics, or add --rename ${taken[0]}=NAME.`,
+        hint: sh`A restore never overwrites a topic. Delete it first, choose others with --topics, or add --rename ${taken[0]!}=NAME.`,
       },
     )
   return names.map((name) =>
@@ -160,7 +161,7 @@ function checkDeadLetterTopics(
     for (const needed of deadLetterTopics.map(nameOf))
       if (!planned.has(needed) && !existing.has(needed))
         throw new CommandError(EXIT.refused, `A group of ${name} needs the dead-letter topic ${needed}.`, {
-          hint: `Restore it too, or create an empty one: synod topic create ${needed}`,
+          hint: sh`Restore it too, or create an empty one: synod topic create ${needed}`,
         })
 }
 

@@ -1,6 +1,6 @@
 // What belongs to a topic besides its records. Each page of such a list becomes a block, so memory stays bounded.
 import { pages, type Schemas } from '../../../clients/typescript/src/api.ts'
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import { isWebhookGroup } from '../../services/groups/port/name.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { withHint } from '../client/errors.ts'
@@ -121,13 +121,13 @@ async function restoreWebhooks(job: BackupJob, { name: topic, saved }: PlannedTo
       const putting = job.cluster.api.PUT('/v1/topics/{topic}/webhooks/{webhook}', { params, body })
       if (!(await unlessRefused(job, `The webhook ${name} of ${topic}`, putting))) continue
       count++
-      const headers = headerNames.map((header) => ` --header '${header}: …'`).join('')
+      const headers = headerNames.flatMap((header) => ['--header', `${header}: …`])
       job.reporter.warn(
         [
-          `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers === '' ? '' : ' and headers'}. Run:`,
-          `  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${shellWord(body.url)}${headers}`,
-          `  synod webhook test ${topic} ${name}`,
-          `  synod webhook resume ${topic} ${name}`,
+          `The webhook ${name} of ${topic} is paused, because a backup lacks its secret${headers.length === 0 ? '' : ' and headers'}. Run:`,
+          sh`  SYNOD_WEBHOOK_SECRET=… synod webhook put ${topic} ${name} ${body.url} ${headers}`,
+          sh`  synod webhook test ${topic} ${name}`,
+          sh`  synod webhook resume ${topic} ${name}`,
         ].join('\n'),
       )
     }

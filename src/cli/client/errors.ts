@@ -1,4 +1,5 @@
 // Turns the errors of the client library into messages, hints and exit codes.
+import { sh } from '../../base/codec/shell-word.ts'
 import { NoResponse, SynodProblem, type Problem } from '../../../clients/typescript/src/client.ts'
 import { reasonOf } from '../../../clients/typescript/src/reachability.ts'
 import { ERRORS } from '../../base/error-codes.ts'
@@ -80,7 +81,7 @@ export function withHint(error: unknown, hints: Readonly<Record<string, string>>
 /** The broker's general hints about access are written for HTTP clients. */
 function hintOf({ code, status, scope, hint, retryAfterMs = 1_000 }: Problem): string {
   if (code === 'forbidden' && typeof scope === 'string' && scope !== '' && hint === ERRORS.forbidden.hint)
-    return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
+    return sh`See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant ${scope}`
   if (code === 'rate-limited')
     return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
   if (code === 'unexpected-response' && status === 400)

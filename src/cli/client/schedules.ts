@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { SCHEDULE_NAME } from '../../services/schedules/port/name.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
@@ -39,7 +40,7 @@ export async function storeSchedule(
   })
   const receipt = await dataOf(call).catch((error: unknown) => {
     if (!isOutcomeUnknown(error)) throw error
-    const hint = `To find out: synod schedule show ${path.topic} ${path.schedule}`
+    const hint = sh`To find out: synod schedule show ${path.topic} ${path.schedule}`
     throw new CommandError(EXIT.refused, error.message, { hint, cause: error })
   })
   const verb = (await call).response.status === 200 && !receipt.duplicate ? 'Replaced' : 'Created'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { SCHEDULES_TOPIC } from '../../base/topic.ts'
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { readCluster, type ClusterOverview } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
@@ -57,11 +57,10 @@ export function addCluster(program: Command, output: Output): void {
 }
 
 /** The user's options that chose the broker. A suggested command without them could reach another cluster. */
-function sameBroker(command: Command): string {
+function sameBroker(command: Command): string[] {
   return ['config', 'data', 'url']
     .filter((name) => command.getOptionValueSource(name) === 'cli')
-    .map((name) => ` --${name} ${shellWord(String(command.getOptionValue(name)))}`)
-    .join('')
+    .flatMap((name) => [`--${name}`, String(command.getOptionValue(name))])
 }
 
 export function withRecoveryOptions(command: Command): Command {
@@ -74,7 +73,7 @@ export function withRecoveryOptions(command: Command): Command {
 
 async function recover(
   { cluster, json, lost, yesLoseData }: RecoveryFlags & ClientOptions,
-  brokerOptions: string,
+  brokerOptions: readonly string[],
   output: Output,
 ): Promise<void> {
   if (yesLoseData === true && lost === undefined)
@@ -84,7 +83,7 @@ async function recover(
   const { api } = cluster.with({ tryMs: RECOVERY_TIMEOUT_MS })
   const body = given({ dryRun: yesLoseData !== true, lost: lost?.map(String) })
   const recovery = await dataOf(api.POST('/v1/cluster/recovery', { body }))
-  const confirm = `synod cluster recover${brokerOptions}`
+  const confirm = sh`synod cluster recover ${brokerOptions}`
   output.line(json === true ? JSON.stringify(recovery) : recoveryText(recovery, confirm))
 }
 
@@ -144,7 +143,7 @@ export function recoveryText(recovery: Schemas['Recovery'], confirm: string): st
     if (lost.length > 0)
       lines.push(
         'Start the missing brokers, with empty data folders if their disks are gone. To do without one, run:',
-        `  synod broker remove ${lost[0]} --force`,
+        sh`  synod broker remove ${lost[0]!} --force`,
       )
     return lines.join('\n')
   }
@@ -157,7 +156,7 @@ export function recoveryText(recovery: Schemas['Recovery'], confirm: string): st
   if (operation === undefined) {
     lines.push(
       'Nothing was changed. If the disks of these brokers are permanently lost, run:',
-      `  ${confirm} --lost ${lost.join(',')} --yes-lose-data`,
+      `  ${confirm}` + sh` --lost ${lost.join(',')} --yes-lose-data`,
     )
   } else {
     lines.push(

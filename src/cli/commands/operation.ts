@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
 import { isDowngrade } from '../client/credentials.ts'
@@ -108,7 +109,7 @@ function erasedText({ state, keyCount = 0, recordCount }: Operation): string {
 export async function waitFor(operation: Operation, options: WaitOptions, output: Output): Promise<void> {
   if (options.wait !== true) {
     show(operation, options, output)
-    if (options.json !== true) output.note(`Follow it with: synod operation wait ${operation.id}`)
+    if (options.json !== true) output.note(sh`Follow it with: synod operation wait ${operation.id}`)
     return
   }
   const ended = await untilEnded(operation, options, output)

@@ -1,5 +1,6 @@
 import { text as readText } from 'node:stream/consumers'
 import type { Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { checkedSegment } from '../client/calls.ts'
@@ -41,7 +42,7 @@ export function addSchedule(program: Command, output: Output): void {
       await action(schedulePath(topic, scheduleName), this.opts<Options>(), output, value).catch(
         (error: unknown) => {
           throw withHint(error, {
-            'schedule-not-found': `To see the schedules: synod schedule list ${topic}`,
+            'schedule-not-found': sh`To see the schedules: synod schedule list ${topic}`,
           })
         },
       )
@@ -75,7 +76,7 @@ async function put(path: Path, options: ProduceOptions, output: Output, value?: 
   const text = value ?? (await readText(process.stdin))
   if (value === undefined && text === '')
     throw new CommandError(EXIT.usage, 'The schedule has no value.', {
-      hint: `Add one. To change only the time: synod schedule move ${path.topic} ${path.schedule} --delay 2h`,
+      hint: sh`Add one. To change only the time: synod schedule move ${path.topic} ${path.schedule} --delay 2h`,
     })
   const record = inputRecordJson(text, 1, options)
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })

@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
 import { parseCertificates } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { outColors, type Output } from '../process/output.ts'
@@ -63,7 +64,7 @@ function instructionsFor({ folder, isNewCa, caFile, caKeyFile, hosts }: TlsFolde
       `    caFile: ${INSTALLED}/${caFile}`,
     ].map((line) => `  ${outColors.cyan(line)}`),
     '',
-    `Clients need only ${caFile}: curl --cacert ${join(folder, caFile)} …, or SYNOD_CA_FILE for this command.`,
+    `Clients need only ${caFile}: ${sh`curl --cacert ${join(folder, caFile)}`} …, or SYNOD_CA_FILE for this command.`,
     `Keep ${caKeyFile} private and off the brokers. You need it only to add or renew a certificate.`,
   ].join('\n')
 }

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
 import {
   DEFAULT_TOPIC_CONFIG,
   hasKeyIndex,
@@ -200,7 +201,7 @@ async function erase(name: string, words: string[], options: EraseOptions, outpu
     })
   if (keys.length === 0 && options.removed !== true)
     throw new CommandError(EXIT.usage, 'No key is given, so nothing was erased.', {
-      hint: `Name the keys. To erase only what was trimmed or deleted: synod topic erase ${name} --removed`,
+      hint: sh`Name the keys. To erase only what was trimmed or deleted: synod topic erase ${name} --removed`,
     })
   const params = { path: { topic: name } }
   const body = options.base64 === true ? { keysBase64: keys } : { keys }
@@ -216,7 +217,7 @@ async function remove(name: string, options: ConfirmedOptions, output: Output): 
       count === undefined ? 'records, which cannot be counted now' : countText(count, 'record') + bound
     const where = await whichCluster(options.cluster)
     throw new CommandError(EXIT.usage, `Deleting ${name} from ${where} permanently removes its ${records}.`, {
-      hint: `To confirm, run: synod topic delete ${name} --yes`,
+      hint: sh`To confirm, run: synod topic delete ${name} --yes`,
     })
   }
   await options.cluster.api.DELETE(TOPIC, { params: { path: { topic: name } } })

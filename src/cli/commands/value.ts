@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { buffer } from 'node:stream/consumers'
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { LatestValue } from '../../../clients/typescript/src/client.ts'
 import { hasJsonSyntax } from '../../base/codec/json-syntax.ts'
 import { onOneLine } from '../../base/json-line.ts'
@@ -63,11 +64,11 @@ export function addValue(program: Command, output: Output): void {
 function explain(topic: string): (error: unknown) => never {
   return (error) => {
     const near = isProblemWith(error, 'topic-not-found') ? error.problem['suggestion'] : undefined
-    const create = `it: synod topic create ${topic} --config keyIndex=true`
+    const create = sh`it: synod topic create ${topic} --config keyIndex=true`
     throw withHint(error, {
       'topic-not-found':
         typeof near === 'string' ? `Did you mean '${near}'? If not, create ${create}` : `Create ${create}`,
-      'key-index-required': `Turn it on: synod topic set ${topic} keyIndex=true`,
+      'key-index-required': sh`Turn it on: synod topic set ${topic} keyIndex=true`,
       'key-changed': '`synod value get --json` shows the current value and its etag.',
     })
   }

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import { parseDuration, POSITIONS, parseWhole } from '../process/arguments.ts'
 import { CommandError, EXIT } from '../process/errors.ts'
 import { countText, durationText } from '../process/text.ts'
@@ -144,7 +144,7 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
     .join(', ')
   if (!isInterrupted) output.note(`Stopped: ${summary}.`)
   if (counts.failed + counts.parked > 0)
-    output.note(`To check for stuck or parked records: synod group show ${topic} ${shellWord(options.group)}`)
+    output.note(sh`To check for stuck or parked records: synod group show ${topic} ${options.group}`)
   await output.close()
   if (isInterrupted) throw new CommandError(EXIT.interrupted, `Interrupted: ${summary}.`)
   if (stop.trouble !== undefined) throw stop.trouble

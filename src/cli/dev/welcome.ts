@@ -1,7 +1,7 @@
 // Finds out what a user of the dev cluster needs to get in, and says so.
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import { isWellFormedKey } from '../../services/access/keys.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
@@ -67,7 +67,7 @@ export async function prepareAccess({
 export function welcomeText(running: readonly RunningProcess[], folder: string, access: DevAccess): string {
   const [first, second] = [running[0], running[1] ?? running[0]]
   if (first === undefined || second === undefined) return 'No broker is running.'
-  const header = access === 'open' ? '' : ' -H "Authorization: Bearer $SYNOD_KEY"'
+  const curl = access === 'open' ? '  curl' : '  curl -H "Authorization: Bearer $SYNOD_KEY"'
   const topic = `${first.url}/v1/topics/greetings`
   const socket = `${second.url.replace(/^http/, 'ws')}/v1/topics/greetings/subscribe`
   const brokers = running.map(
@@ -80,7 +80,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
           '',
           'Kill a broker and watch the others take over:',
           outColors.cyan(`  kill -9 ${first.pid}`),
-          `  curl${header} ${second.url}/v1/cluster`,
+          curl + sh` ${second.url}/v1/cluster`,
         ]
   return [
     outColors.bold(`Synod is ready. Open the console: ${outColors.cyan(`${first.url}/console/`)}`),
@@ -90,18 +90,18 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
     '',
     ...keyLines(access, folder),
     'Store a record:',
-    outColors.cyan(`  curl${header} -d hello ${topic}/records`),
+    outColors.cyan(curl + sh` -d hello ${topic}/records`),
     'Read it from any broker and wait for more:',
-    outColors.cyan(`  curl${header} -N '${second.url}/v1/topics/greetings/stream?from=earliest'`),
+    outColors.cyan(curl + sh` -N ${`${second.url}/v1/topics/greetings/stream?from=earliest`}`),
     ...(access === 'open'
       ? [
-          outColors.cyan(`  npx wscat -c '${socket}?from=earliest'`),
+          outColors.cyan(sh`  npx wscat -c ${`${socket}?from=earliest`}`),
           `In your browser’s developer tools, at ${first.url}/docs:`,
           outColors.cyan(
             `  new WebSocket('${socket}?from=earliest').onmessage = (event) => console.log(event.data)`,
           ),
         ]
-      : [outColors.cyan(`  npx synod tail greetings --from earliest --url ${second.url}`)]),
+      : [outColors.cyan(sh`  npx synod tail greetings --from earliest --url ${second.url}`)]),
     ...kafkaLines(first, access),
     ...kill,
     '',
@@ -114,7 +114,7 @@ function kafkaLines({ kafka }: RunningProcess, access: DevAccess): string[] {
     ' -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=key -X sasl.password=$SYNOD_KEY'
   return [
     `Or with any Kafka client, at ${kafka}:`,
-    outColors.cyan(`  kcat -b ${kafka} -C -t greetings${access === 'open' ? '' : login}`),
+    outColors.cyan(sh`  kcat -b ${kafka!} -C -t greetings` + (access === 'open' ? '' : login)),
   ]
 }
 
@@ -123,12 +123,10 @@ function keyLines(access: DevAccess, folder: string): string[] {
   if (access === 'admin-key')
     return [
       'This cluster asks for a key. Load the administrator’s:',
-      outColors.cyan(`  export SYNOD_KEY=$(cat ${shellWord(adminKeyPath(folder))})`),
+      outColors.cyan(sh`  export SYNOD_KEY=$(cat ${adminKeyPath(folder)})`),
     ]
   return [
     'This cluster has keys, so it asks for one. Set SYNOD_KEY to yours, or create another:',
-    outColors.cyan(
-      `  export SYNOD_KEY=$(npx synod key create dev --grant admin --data ${shellWord(folder)})`,
-    ),
+    outColors.cyan(sh`  export SYNOD_KEY=$(npx synod key create dev --grant admin --data ${folder})`),
   ]
 }

@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { isLoopbackUrl } from '../../base/loopback.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
 import type { BrokerView, ProbedCluster } from './probe.ts'
@@ -126,7 +127,7 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
     ? problem(
         'cluster',
         `Broker ${id} at ${url} is down.`,
-        `Start it, unless its supervisor does. If its process exists, it is cut off, or frozen and has to be killed. If its disk is permanently lost, run: synod broker remove ${id} --force`,
+        sh`Start it, unless its supervisor does. If its process exists, it is cut off, or frozen and has to be killed. If its disk is permanently lost, run: synod broker remove ${id} --force`,
       )
     : problem(
         'cluster',

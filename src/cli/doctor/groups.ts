@@ -1,4 +1,4 @@
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { groupStateText } from '../client/calls.ts'
 import { dataOf, type ClusterClient } from '../client/cluster-client.ts'
@@ -30,7 +30,7 @@ export async function checkGroups(cluster: ClusterClient): Promise<readonly Find
     const sentence = `Group ${name} of ${topic}: ${groupStateText(verdict)}. ${message}`
     return level === 'ok'
       ? []
-      : [{ about: 'groups', level, sentence, todo: `See: synod group show ${topic} ${shellWord(name)}` }]
+      : [{ about: 'groups', level, sentence, todo: sh`See: synod group show ${topic} ${name}` }]
   })
   const more = totals.problems + totals.warnings - findings.length
   if (more > 0)

@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
 import { may } from '../../services/access/grants.ts'
@@ -154,7 +155,7 @@ export function checkStrayKeys(sources: Readonly<Record<string, string | undefin
     return warning(
       'settings',
       `${origin} contains the secret of the key ${id}, although a broker needs no key.`,
-      `Remove it. If others could read it, run: synod key revoke ${id}`,
+      sh`Remove it. If others could read it, run: synod key revoke ${id}`,
     )
   })
 }

@@ -4,6 +4,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
+import { sh } from '../../base/codec/shell-word.ts'
 import { getTopic } from '../client/calls.ts'
 import type { ClusterClient } from '../client/cluster-client.ts'
 import { isProblemWith, withHint } from '../client/errors.ts'
@@ -48,7 +49,7 @@ export async function importTopic(
   const sizeBytes = file === undefined ? undefined : repeatableSize(file)
   const cluster = options.cluster.with({ retry: { seconds: options.retrySeconds, note: output.note } })
   const { partitions, config } = await getTopic(cluster, name).catch((error: unknown) => {
-    const hint = `Create it with as many partitions as the exported topic had: synod topic create ${name} --partitions N`
+    const hint = sh`Create it with as many partitions as the exported topic had: synod topic create ${name} --partitions N`
     throw withHint(error, { 'topic-not-found': hint })
   })
   const placement = {
@@ -61,7 +62,7 @@ export async function importTopic(
     file === undefined || sizeBytes === undefined ? undefined : await checkFile(file, placement)
   const id = options.id ?? contentId ?? `import-${randomUUID()}`
   const isIdRandom = options.id === undefined && contentId === undefined
-  const again = `To resume, run the same import again${isIdRandom ? ` with --id ${id}` : ''}.`
+  const again = `To resume, run the same import again${isIdRandom ? sh` with --id ${id}` : ''}.`
   const loader = new Loader(cluster, name, { named: id, chosen: idOfChosen(id, placement) }, again)
   const source = new LineSource(file === undefined ? process.stdin : bytesOf(file))
   const bar = sizeBytes === undefined && process.stdin.isTTY ? undefined : recordProgressBar(sizeBytes)

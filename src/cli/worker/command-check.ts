@@ -9,6 +9,7 @@ import {
   statSync,
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { sh } from '../../base/codec/shell-word.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
 import type { CommandEnding } from './command-process.ts'
 
@@ -37,7 +38,7 @@ export function setupProblem(program: string): CommandError | undefined {
     )
   }
   if (program.includes('/') && existsSync(program))
-    return problem(`'${program}' is not an executable file.`, `If it is a script, run: chmod +x ${program}`)
+    return problem(`'${program}' is not an executable file.`, sh`If it is a script, run: chmod +x ${program}`)
   return problem(
     `The command '${program}' was not found.`,
     existsSync(program)

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Option } from 'commander'
 import { WebSocket } from 'ws'
-import { shellWord } from '../../base/codec/shell-word.ts'
+import { sh } from '../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../clients/typescript/src/api.ts'
 import {
   createSynodClient,
@@ -220,7 +220,7 @@ class GroupNotes {
 
 function idleText(group: Schemas['GroupStatus'], member: string | undefined): string | undefined {
   const { topic, name, mode, paused, members, partitions, config } = group
-  if (paused) return `The group is paused. To continue: synod group resume ${topic} ${shellWord(name)}`
+  if (paused) return sh`The group is paused. To continue: synod group resume ${topic} ${name}`
   if (mode === 'queue' || partitions.some(({ owner }) => owner === member)) return undefined
   const advice =
     members.length > partitions.length

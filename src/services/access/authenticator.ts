@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { SynodError } from '../../base/errors.ts'
 import { loginClaims, tokenClaims, type TokenSpec } from './derived-claims.ts'
 import { intersect, type Grant } from './grants.ts'
@@ -287,7 +288,7 @@ export class Authenticator {
         'unauthenticated',
         `The key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
         {
-          hint: `An administrator can extend it: synod key alter ${id} --expires 90d`,
+          hint: sh`An administrator can extend it: synod key alter ${id} --expires 90d`,
         },
       )
     let principal = this.#keyPrincipals.get(key)

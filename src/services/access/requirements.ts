@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { SynodError } from '../../base/errors.ts'
 import { GRANT, grantedKeys, isNamedRight, may, type Grant, type Right } from './grants.ts'
 import { includesKeys, patternOfKey, type KeyPattern } from './key-patterns.ts'
@@ -140,7 +141,7 @@ function rulesHint(principal: Principal): string | undefined {
     return 'A token has only the grants that it was created with. Create another one, from a key that has the grant.'
   if (issuer === undefined) return undefined
   const what = grants.length === 0 ? 'any grant' : 'this'
-  return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: synod issuer show ${issuer.name}`
+  return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: ${sh`synod issuer show ${issuer.name}`}`
 }
 
 /** The name in the target that a named right applies to. */

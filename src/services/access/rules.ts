@@ -1,3 +1,4 @@
+import { sh } from '../../base/codec/shell-word.ts'
 import { SynodError } from '../../base/errors.ts'
 import { valuesOf } from './claim-values.ts'
 import { covers, GRANT, intersect, isKeyGrant, KEY_GRANT_START, type Grant } from './grants.ts'
@@ -115,7 +116,7 @@ function rejectRevoked(identity: JwtIdentity | CertificateIdentity, issuer: Issu
   const names = kind === 'jwt' ? [subject] : Object.values(claims).flat()
   if (issuer.blocked.some((blocked) => names.includes(blocked)))
     throw new SynodError('unauthenticated', `An administrator has blocked '${subject}'.`, {
-      hint: `See \`blocked\` in: synod issuer show ${issuer.name}`,
+      hint: sh`See \`blocked\` in: synod issuer show ${issuer.name}`,
     })
   if (issuer.issuedAfterMs === undefined || issuedAtMs >= issuer.issuedAfterMs) return
   const [what, time] = [kind === 'jwt' ? 'JWT' : 'certificate', new Date(issuer.issuedAfterMs).toISOString()]

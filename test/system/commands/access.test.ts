@@ -74,7 +74,7 @@ test('the commands work at a broker with TLS, from the first key to a revocation
 
   await t.test('each refusal is explained, and is not retried', async () => {
     await fails('tail t', anonymous, 1, /needs credentials.*\nSet SYNOD_KEY/)
-    await fails('topic create t', app, 1, /--add-grant 'manage:t'/)
+    await fails('topic create t', app, 1, /--add-grant manage:t/)
     await fails('tail t', { SYNOD_URL: url }, 69, /not signed by a public CA.*\nSet SYNOD_CA_FILE/)
     await fails('whoami', { ...app, SYNOD_KEY: `${first.out}more` }, 64, /does not hold a key/)
     await fails(

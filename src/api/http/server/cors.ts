@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 
+import { sh } from '../../../base/codec/shell-word.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { isLocalhost, isLoopback } from '../../../base/loopback.ts'
 import { wellFormedHost } from '../../service/caller.ts'
@@ -96,7 +97,7 @@ export class OriginGuard {
       origin === 'null' || origin.startsWith('file:')
         ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics), and no groups. ' +
           'Add the topic there, or serve the page from an origin in allowedOrigins.'
-        : `Add it to allowedOrigins (--allowed-origins ${pastableOrigin(origin)}). If the client is not a browser, ` +
+        : sh`Add it to allowedOrigins (--allowed-origins ${pastableOrigin(origin)}). If the client is not a browser, ` +
           "omit the Origin header instead (Python's websocket-client: suppress_origin=True)."
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }

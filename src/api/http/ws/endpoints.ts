@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { sh } from '../../../base/codec/shell-word.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { hintUrl, type Caller } from '../../service/caller.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
@@ -102,6 +103,6 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
 
 function requireUpgrade(caller: Caller, search: string): never {
   throw new SynodError('upgrade-required', 'This is a WebSocket endpoint, but the request is plain HTTP.', {
-    hint: `wscat -c '${hintUrl(caller).replace('http', 'ws')}${caller.path}${search}'`,
+    hint: sh`wscat -c ${hintUrl(caller).replace('http', 'ws') + caller.path + search}`,
   })
 }

@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
 import { AdminRequest } from '../../service/administration.ts'
 import { findPartition, visibleTopics } from '../../service/topics.ts'
@@ -114,7 +115,7 @@ async function cancelMove({ change }: PartitionPlacement, admin: AdminRequest, {
   if (operation?.subject.kind === 'move-replicas') return admin.cancelOperation(operation.id)
   throw new KafkaError(
     'REASSIGNMENT_IN_PROGRESS',
-    `The move is one step of a larger operation. To cancel all of it: synod operation cancel ${change.operation}`,
+    sh`The move is one step of a larger operation. To cancel all of it: synod operation cancel ${change.operation}`,
   )
 }
 

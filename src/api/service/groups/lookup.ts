@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { patternOfKey } from '../../../services/access/key-patterns.ts'
@@ -111,12 +112,12 @@ export async function createOnFirstUse(
   const { topic, name } = ref
   const path = `/v1/topics/${topic.name}/groups/${groupSegment(name)}`
   if (!caller.options.autoCreateGroups) {
-    const spec = JSON.stringify({ mode, selection }).replaceAll("'", String.raw`'\''`)
-    const body = spec === '{}' ? '' : ` -d '${spec}'`
+    const spec = JSON.stringify({ mode, selection })
+    const body = spec === '{}' ? [] : ['-d', spec]
     throw new SynodError(
       'group-not-found',
       `Topic '${topic.name}' has no group '${name}', and autoCreateGroups is off.`,
-      { hint: `Create it: curl -X PUT ${hintUrl(caller)}${path}${body}` },
+      { hint: sh`Create it: curl -X PUT ${hintUrl(caller) + path} ${body}` },
     )
   }
   const starts = await resolvePositions(caller, topic, from)

@@ -1,4 +1,4 @@
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { NO_ACCESS, restoreAccess } from '../../backup/access.ts'
 import {
   chooseBackup,
@@ -68,7 +68,7 @@ export async function restoreBackup(target: string, options: RestoreOptions, out
     )
   })
   const access = await restoreAccess(job, wanted).catch((error: unknown) => {
-    const again = `synod backup restore ${shellWord(target)} --backup ${backup.id} --only-keys`
+    const again = sh`synod backup restore ${target} --backup ${backup.id} --only-keys`
     throw withAdvice(
       error,
       `The topics are restored. For the keys, run this with --config if need be: ${again}`,
@@ -153,7 +153,7 @@ async function warnOfLaterLosses(
     .map(({ name }) => name)
   if (names !== undefined && names.length > 0)
     run.warn(
-      `This backup lacks records of ${namesText(names)}, deleted after the backup before it. To get those: --backup ${id}`,
+      `This backup lacks records of ${namesText(names)}, deleted after the backup before it. To get those: ${sh`--backup ${id!}`}`,
     )
 }
 

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
 import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
@@ -92,7 +92,7 @@ async function list(
   if (json === true) output.line(JSON.stringify({ groups }))
   else if (groups.length > 0) output.line(listText(groups))
   else if (!isIncomplete)
-    output.note(`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
+    output.note(sh`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
   if (isIncomplete)
     throw new CommandError(
       EXIT.tryAgain,
@@ -131,7 +131,7 @@ async function create(run: GroupRun<Schemas['GroupSpec'] & SelectionOptions>): P
 export function checkSettings(config: object): void {
   if ('mode' in config)
     throw new CommandError(EXIT.usage, 'The mode is not a setting. It is fixed when the group is created.', {
-      hint: `To create a group: synod group create TOPIC NAME --mode ${String(config.mode)}`,
+      hint: sh`To create a group: synod group create TOPIC NAME --mode ${String(config.mode)}`,
     })
   const problem = groupSettings.boundsProblem(config)
   if (problem === undefined) return
@@ -178,7 +178,7 @@ async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
       EXIT.usage,
       `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its positions.`,
       {
-        hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${shellWord(run.name)} --yes`,
+        hint: sh`Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
       },
     )
   await run.cluster.api.DELETE(GROUP_ROUTE, { params: { path: groupPath(run) } })

@@ -1,6 +1,6 @@
 // The commands that list the running, waiting and parked records of a group, and act on them.
 import { Option } from 'commander'
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../../services/groups/port/status.ts'
@@ -126,13 +126,13 @@ async function errors(run: GroupRun): Promise<void> {
   print(run, found, rows.length === 0 ? `No record of ${title(run)} is waiting or parked.` : text)
   if (rows.length > 0 && run.json !== true)
     run.output.note(
-      `To see the records of one error: synod group records ${run.topic} ${shellWord(run.name)} --error 'TEXT'`,
+      sh`To see the records of one error: synod group records ${run.topic} ${run.name} --error 'TEXT'`,
     )
 }
 
 async function act(run: GroupRun<Selection>, action: RecordAction, records: string[]): Promise<void> {
   const { error, all = false } = run
-  const hint = `To see the records: synod group records ${run.topic} ${shellWord(run.name)}`
+  const hint = sh`To see the records: synod group records ${run.topic} ${run.name}`
   const invalid = records.find((record) => !/^\d+@\d+$/.test(record))
   if (invalid !== undefined)
     throw new CommandError(

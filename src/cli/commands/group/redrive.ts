@@ -1,5 +1,5 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { itemSources, memberSources } from '../../../base/codec/json-syntax.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
@@ -38,7 +38,7 @@ export async function redrive(run: Redrive): Promise<void> {
   const from = run.from ?? (await getGroup(cluster, run)).config.deadLetterTopic
   if (from === null)
     throw new CommandError(EXIT.refused, `The ${title(run)} has no deadLetterTopic.`, {
-      hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${shellWord(name)} --all`,
+      hint: sh`If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${name} --all`,
     })
   const progress = { topic: from, name: progressName(run) }
   await copyAll(run, progress).catch((error: unknown) => {
@@ -81,7 +81,7 @@ async function copyAll(run: Redrive, progress: NamedGroup): Promise<void> {
         EXIT.refused,
         `The ${title(progress)}, which remembers the progress, is ${why.replaceAll('-', ' ')}.`,
         {
-          hint: `See: synod group show ${from} ${progress.name}`,
+          hint: sh`See: synod group show ${from} ${progress.name}`,
         },
       )
     if (delivery === undefined) {
@@ -139,7 +139,7 @@ function namingLetter(
     EXIT.refused,
     `Dead letter ${partition}@${offset} is too large for ${topic}. ${error.message}`,
     {
-      hint: `Raise recordBytesMax with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
+      hint: sh`Raise recordBytesMax with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
     },
   )
 }
@@ -154,7 +154,7 @@ export async function deadLetterText(run: GroupRun, from: string): Promise<strin
     })
   return [
     `Dead letters go to ${from}.${count === undefined ? '' : ` ${unredrivenText(count)}`}`,
-    `  To read them: synod tail ${from} --from earliest`,
+    sh`  To read them: synod tail ${from} --from earliest`,
     `  To copy them back: ${redriveCommand(run)}`,
   ].join('\n')
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { NamedGroup } from '../../client/calls.ts'
 import { withHint } from '../../client/errors.ts'
 import { POSITIONS } from '../../process/arguments.ts'
@@ -39,9 +39,9 @@ export function subcommands(parent: Command, output: Output) {
 function hintsFor({ topic, name }: NamedGroup): Readonly<Record<string, string>> {
   return {
     'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
-    'group-not-found': `To see the groups: synod group list ${topic}`,
-    'group-config-differs': `The mode and the selection are fixed. To change a setting: synod group set ${topic} ${shellWord(name)} NAME=VALUE`,
-    'not-found': `To see the members: synod group show ${topic} ${shellWord(name)}`,
+    'group-not-found': sh`To see the groups: synod group list ${topic}`,
+    'group-config-differs': sh`The mode and the selection are fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
+    'not-found': sh`To see the members: synod group show ${topic} ${name}`,
     'invalid-offset': `A position is ${POSITIONS}.`,
     'offset-out-of-range': 'Use a lower offset, or latest.',
   }

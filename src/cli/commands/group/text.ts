@@ -1,4 +1,4 @@
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { Schemas } from '../../../../clients/typescript/src/api.ts'
 import { alsoSkipped, GROUP_STATE_NAMES } from '../../../services/groups/port/status.ts'
 import { groupStateText } from '../../client/calls.ts'
@@ -111,15 +111,15 @@ function* stateLines(group: GroupStatus): Generator<string> {
     const { record, runningMs, holder } = longestRunning
     yield `Running longest: record ${record}, for ${durationText(runningMs)}${holder === undefined ? '' : ` at ${holder}`}.`
   }
-  if (paused) yield `To continue: synod group resume ${topic} ${shellWord(name)}`
+  if (paused) yield sh`To continue: synod group resume ${topic} ${name}`
   for (const { partition, nextOffset, stuck } of partitions) {
     if (stuck === undefined) continue
     const why = stuck.reason === undefined ? '' : `: ${reasonText(stuck.reason)}`
     yield `Partition ${partition} is stuck at offset ${nextOffset} after ${countText(stuck.attempts, 'attempt')}${why}`
-    yield `  To set the record aside: synod group park ${topic} ${shellWord(name)} ${partition}@${nextOffset}`
+    yield sh`  To set the record aside: synod group park ${topic} ${name} ${partition}@${nextOffset}`
   }
   if (waiting + parked > 0)
-    yield `To see why records wait or are parked: synod group errors ${topic} ${shellWord(name)}`
+    yield sh`To see why records wait or are parked: synod group errors ${topic} ${name}`
 }
 
 /** A reason comes from a worker, so it must not reach the terminal as it is. */

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
@@ -24,7 +25,7 @@ const ROUTE = '/v1/topics/{topic}/webhooks/{webhook}'
 /** Other users of the machine can see the arguments of a command, but not its variables. */
 const SECRET_VARIABLE = 'SYNOD_WEBHOOK_SECRET'
 const SECRET_HELP = `\nTo choose the secret yourself, set ${SECRET_VARIABLE}.`
-const GROUP_HELP = `
+const GROUP_HELP = sh`
 A webhook is a consumer group, so the commands for groups work too, such as seek, records and errors:
   synod group errors TOPIC ${webhookGroup('NAME')}`
 
@@ -45,7 +46,7 @@ export function addWebhook(program: Command, output: Output): void {
       .action((topic: string, name: string, third: string) =>
         action({ ...command.opts<GroupRun<Options>>(), topic, name, output }, third).catch(
           (error: unknown) => {
-            const hint = `To see the webhooks: synod webhook list ${topic}`
+            const hint = sh`To see the webhooks: synod webhook list ${topic}`
             throw withHint(error, { 'not-found': hint, 'group-not-found': hint })
           },
         ),
@@ -127,7 +128,7 @@ async function list(
   if (json === true) output.line(JSON.stringify({ webhooks }))
   else if (rows.length > 0)
     output.line(table(['topic', 'webhook', 'state', 'lag', 'parked', 'receiver'], rows))
-  else output.note(`No webhooks found. To create one: synod webhook put ${topic ?? 'TOPIC'} NAME URL`)
+  else output.note(sh`No webhooks found. To create one: synod webhook put ${topic ?? 'TOPIC'} NAME URL`)
 }
 
 async function show(run: GroupRun): Promise<void> {
@@ -142,10 +143,11 @@ async function show(run: GroupRun): Promise<void> {
     `\n${verdictText(webhook.verdict)}`,
     failure !== undefined && `Why requests have failed: ${reasonText(failure)}`,
     webhook.paused === true &&
-      `To check its secret, which a restore replaces: synod webhook test ${topic} ${name}`,
-    webhook.paused === true && `To continue: synod webhook resume ${topic} ${name}`,
-    parked > 0 && `To see the parked records: synod group records ${topic} ${webhook.group} --state parked`,
-    (parked > 0 || failure !== undefined) && `Once the receiver works: synod webhook replay ${topic} ${name}`,
+      sh`To check its secret, which a restore replaces: synod webhook test ${topic} ${name}`,
+    webhook.paused === true && sh`To continue: synod webhook resume ${topic} ${name}`,
+    parked > 0 && sh`To see the parked records: synod group records ${topic} ${webhook.group} --state parked`,
+    (parked > 0 || failure !== undefined) &&
+      sh`Once the receiver works: synod webhook replay ${topic} ${name}`,
   ]
   print(run, webhook, lines.filter((line) => line !== false).join('\n'))
 }
@@ -165,7 +167,7 @@ async function put(run: GroupRun<PutOptions>, url: string): Promise<void> {
   const text =
     webhook.secret === undefined
       ? `Replaced ${title(run)}. It keeps its position, and has ${own}.`
-      : `Created ${title(run)}. ${secretText(webhook)}\nTo try it: synod webhook test ${topic} ${name}`
+      : `Created ${title(run)}. ${secretText(webhook)}\nTo try it: ${sh`synod webhook test ${topic} ${name}`}`
   print(run, webhook, text)
 }
 
@@ -220,7 +222,7 @@ async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
     throw new CommandError(
       EXIT.usage,
       `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its secret and its position.`,
-      { hint: `To confirm, run: synod webhook delete ${run.topic} ${run.name} --yes` },
+      { hint: sh`To confirm, run: synod webhook delete ${run.topic} ${run.name} --yes` },
     )
   await run.cluster.api.DELETE(ROUTE, { params: paramsOf(run) })
   print(run, { deleted: run.name }, `Deleted ${title(run)}.`)

@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import { claimAt } from '../claim-values.ts'
 import { SUBJECT, type JwtIssuer } from '../issuers.ts'
 import type { Claims, JwtIdentity, Statement } from '../statement.ts'
@@ -24,7 +25,7 @@ export function readingOf(claims: Claims, issuer: JwtIssuer): Reading {
     `is meant for another audience: its \`${claim}\` is ${quoted(named)}`,
     named[0] === undefined && audienceClaim === undefined
       ? 'Let the issuer add an audience. If it cannot, an administrator can name another claim, such as azp, in `audienceClaim`.'
-      : `Request a JWT for this cluster. An administrator finds its \`audience\` with: synod issuer show ${issuer.name}`,
+      : sh`Request a JWT for this cluster. An administrator finds its \`audience\` with: synod issuer show ${issuer.name}`,
   )
 }
 

@@ -1,4 +1,4 @@
-import { shellWord } from '../../../base/codec/shell-word.ts'
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { Selection } from '../../log/port/selection-type.ts'
 import type { GroupConfig, GroupMode } from './settings.ts'
 
@@ -236,7 +236,7 @@ export function progressName({ topic, name }: GroupName): string {
 }
 
 export function redriveCommand({ topic, name }: GroupName): string {
-  return `synod group redrive ${topic} ${shellWord(name)}`
+  return sh`synod group redrive ${topic} ${name}`
 }
 
 /** The command that moves a progress group on. Undefined for any other group. */
@@ -244,7 +244,7 @@ export function progressCommand(group: GroupName & { readonly mode: string }): s
   // A name with a hash does not tell whose it is.
   const [, topic, name] = HASHED.test(group.name) ? ['', 'TOPIC', 'GROUP'] : (PLAIN.exec(group.name) ?? [])
   if (topic === undefined || name === undefined || group.mode !== 'ordered') return undefined
-  return `${redriveCommand({ topic, name })} --from ${group.topic}`
+  return redriveCommand({ topic, name }) + sh` --from ${group.topic}`
 }
 
 /** `count` is the lag of the progress group, or without one the number of records in the dead-letter topic. */

@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import { isInternalTopic } from '../../../base/topic.ts'
@@ -152,7 +153,7 @@ export class ErasureRun {
 
   #obstacleAt(broker: BrokerId, state: DiskState | undefined): string | undefined {
     if (state === undefined)
-      return `Broker ${broker} does not respond, and its disk may hold the records. Start it. If it is permanently lost: synod broker remove ${broker} --force`
+      return `Broker ${broker} does not respond, and its disk may hold the records. Start it. If it is permanently lost: ${sh`synod broker remove ${broker} --force`}`
     if (state.kind === 'failed') return `Broker ${broker} cannot clear its data folder. ${state.reason}`
     if (state.kind !== 'behind') return undefined
     const found = state.group === undefined ? undefined : this.#host.metadata.partition(state.group)

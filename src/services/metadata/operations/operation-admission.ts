@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-obstacles.ts'
@@ -44,7 +45,7 @@ function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean)
     throw new SynodError(
       'would-lose-quorum',
       `Broker ${broker} is dead. Removing it would give up its copies.`,
-      { hint: `Start it again. If it is permanently lost: synod broker remove ${broker} --force` },
+      { hint: sh`Start it again. If it is permanently lost: synod broker remove ${broker} --force` },
     )
   }
 }

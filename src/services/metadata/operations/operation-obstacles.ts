@@ -1,3 +1,4 @@
+import { sh } from '../../../base/codec/shell-word.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { BrokerId } from '../../../base/ids.ts'
 import { majority } from '../../../base/majority.ts'
@@ -86,7 +87,7 @@ export function missingBroker({ eligible, isVoting }: LiveView): SynodError | un
     'not-enough-brokers',
     `A rebalance needs all brokers, but broker ${dead} is not alive.`,
     {
-      hint: `Start it. If it is permanently lost: synod broker remove ${dead} --force`,
+      hint: sh`Start it. If it is permanently lost: synod broker remove ${dead} --force`,
     },
   )
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { sh } from '../../../../base/codec/shell-word.ts'
 import { beginChange, cancelChange, forgetFactor, sameBrokers } from '../../placement/placement-change.ts'
 import type { Operation } from '../../port/operation.ts'
 import { doneWith, IGNORED, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
@@ -59,7 +60,7 @@ const cancelOperation = defineCommand({
     if (isReplacement(operation) && isWanted(operation, members)) {
       const { broker } = operation.subject
       const detail = `Operation ${operation.id} replaces the lost store of broker ${broker} and cannot be cancelled.`
-      const hint = `Remove the broker instead: synod broker remove ${broker} --force`
+      const hint = sh`Remove the broker instead: synod broker remove ${broker} --force`
       return rejectWith({ code: 'reassignment-in-progress', detail, hint })
     }
     const events: MetadataEvent[] = []
