@@ -106,7 +106,7 @@ test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids a
 
 test('unsafe recovery works on a trimmed metadata log without an index', async (t) => {
   const { folder, configOf, start, url } = await realCluster(t, 2)
-  const brokers = await Promise.all([start(1, 2), start(2, 2)])
+  const brokers = await Promise.all([start(1, 1), start(2, 1)])
   const create = (name: string) =>
     eventually(async () => {
       const { status, body } = await call(
@@ -122,7 +122,7 @@ test('unsafe recovery works on a trimmed metadata log without an index', async (
   rmSync(join(folder, '1', 'index'), { recursive: true })
   const { partitions } = await recoverUnsafely(configOf(1), { isDryRun: false, lost: undefined, by: 'test' })
   assert.ok(partitions.some(({ topic }) => topic === 'a'))
-  await start(1, 2)
+  await start(1, 1)
   assert.deepEqual([await create('next'), (await produce(url(1), 'a', 'value')).status], ['t9', 201])
 })
 
