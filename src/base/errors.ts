@@ -116,3 +116,26 @@ export function isTransient(error: unknown, loop: RetryLoop): boolean {
 export function isLeaderless(error: unknown): boolean {
   return error instanceof SynodError && TRANSIENT[error.code]?.isLeaderless === true
 }
+
+/** Settings, room and the existence of things can change between a write and its retry. */
+const CHANGEABLE_REFUSALS: ReadonlySet<ErrorCode> = new Set([
+  'topic-closed',
+  'topic-read-only',
+  'topic-full',
+  'disk-full',
+  'transactions-disabled',
+  'record-too-large',
+  'key-required',
+  'key-misplaced',
+  'key-index-required',
+  'topic-not-found',
+  'group-not-found',
+])
+
+/**
+ * Whether an earlier attempt of the refused write may have been accepted. The client would conclude from this error that the write
+ * is not stored, so a broker first looks for the receipt of a write with an idempotency key or a sequence number.
+ */
+export function isChangeableRefusal(error: unknown): error is SynodError {
+  return error instanceof SynodError && CHANGEABLE_REFUSALS.has(error.code)
+}

@@ -1,4 +1,4 @@
-import { hasCode, SynodError } from '../../base/errors.ts'
+import { hasCode, isChangeableRefusal, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { GroupRef, TransactionAck } from '../../services/groups/port/groups.ts'
 import { requireWritableTopic } from '../../services/log/port/log.ts'
@@ -52,6 +52,8 @@ interface Prepared {
   readonly plans: readonly TopicPlan[]
   readonly acks: readonly { readonly ref: GroupRef; readonly ack: TransactionAck }[]
   readonly participants: readonly GroupId[]
+  /** Why the transaction cannot run now. */
+  readonly refusal?: SynodError
 }
 
 /** What the coordinator keeps for a retry, which may choose other partitions. A thousand receipts would not fit. */
@@ -90,7 +92,11 @@ export async function transact(
 
 async function run(caller: Caller, request: TransactionRequest) {
   const { idempotency } = request
-  const prepared = await prepare(caller, request).catch(throwAborted)
+  const prepared = await prepare(caller, request).catch((error: unknown): Prepared => {
+    if (idempotency === undefined || !isChangeableRefusal(error)) return throwAborted(error)
+    // Only the coordinator knows whether an earlier attempt has committed.
+    return { plans: [], acks: [], participants: [], refusal: error }
+  })
   const begun = await caller.ports.transactions
     .begin({
       idempotency: idempotency && {
@@ -157,8 +163,9 @@ async function prepare(caller: Caller, { records, settle }: TransactionRequest):
 async function write(
   caller: Caller,
   transaction: TransactionRef,
-  { acks, plans }: Prepared,
+  { acks, plans, refusal }: Prepared,
 ): Promise<StoredReceipts> {
+  if (refusal !== undefined) throw refusal
   await allOrFirstError(
     acks.map(async ({ ref, ack }) => {
       caller.authorize(consumeNeed({ topic: ref.topic.name, group: ref.name }))

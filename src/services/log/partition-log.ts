@@ -1,4 +1,4 @@
-import { isLeaderless, SynodError } from '../../base/errors.ts'
+import { isChangeableRefusal, isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import type { Holder } from '../../base/pools/holder.ts'
@@ -78,10 +78,19 @@ export class PartitionLog implements Log {
 
   /** `callOf` replaces the call that takes the encoded batch to the leader. */
   async append(
-    { topic, partition, records, idempotency, expectedOffset, transaction, acks, holder }: AppendRequest,
+    {
+      topic,
+      partition,
+      records,
+      idempotency,
+      expectedOffset,
+      transaction,
+      acks,
+      refusal,
+      holder,
+    }: AppendRequest,
     callOf?: (batch: Buffer, timeoutMs: number) => readonly [Call<unknown, AppendReceipt>, unknown],
   ): Promise<AppendReceipt> {
-    requireWritableTopic(topic, transaction !== undefined)
     const batch =
       'fields' in records
         ? encodeSpans({ appendedAtMs: 0, idempotency, expectedOffset, transaction }, records)
@@ -99,13 +108,22 @@ export class PartitionLog implements Log {
     // This repeats `atLeader` to save every append an async call.
     const placement = this.#existingPlacement(topic, partition)
     try {
+      if (refusal !== undefined) throw refusal
+      requireWritableTopic(topic, transaction !== undefined)
       const receipt = await this.#router.atLeader(placement, call, request, timeoutMs, {
         holder,
       })
       if (!receipt.duplicate) this.#traffic.stored(topic.name, receipt.recordCount, batch.length)
       return receipt
     } catch (error) {
-      throw this.#explained(error, topic, placement)
+      if (idempotency === undefined || !isChangeableRefusal(error))
+        throw this.#explained(error, topic, placement)
+      const retry = { batch, acks, timeoutMs, isIdempotent: true, isShared: true }
+      const receipt = await this.atLeader(topic, partition, this.#calls.findReceipt, retry, timeoutMs, {
+        holder,
+      })
+      if (receipt === null) throw error
+      return receipt
     }
   }
 

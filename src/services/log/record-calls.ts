@@ -116,6 +116,14 @@ export function defineRecordCalls(
         return partition.append(batch, options)
       },
     }),
+    findReceipt: calls.define({
+      name: 'find-receipt',
+      request: APPEND,
+      reply: jsonCodec<AppendReceipt | null>(),
+      effect: () => 'read-only',
+      run: async ({ batch, acks }, { group, timeoutMs }) =>
+        (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,
+    }),
     read: calls.define({
       name: 'read',
       request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),

@@ -185,6 +185,7 @@ export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder
         'idempotency-key-reused',
         'This Idempotency-Key was already used for a different request.',
       )
+    if (request.isRetryOnly === true) throw scheduleNotFound(name)
     const record = Buffer.from(request.record, 'base64')
     const ids = { topic, name, requestId, fingerprint }
     return {

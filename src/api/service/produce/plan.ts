@@ -1,5 +1,5 @@
-import { SynodError, type ErrorFacts } from '../../../base/errors.ts'
-import { hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
+import { isChangeableRefusal, SynodError, type ErrorFacts } from '../../../base/errors.ts'
+import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import {
   CONDITIONS_PER_BATCH_MAX,
@@ -48,6 +48,8 @@ export interface AppendPlan {
   readonly parts: readonly PlanPart[]
   /** The request alone decides the partitions, so every broker would choose the same ones. */
   readonly isPinned: boolean
+  /** The topic's settings refuse the records. The plan only serves to find the receipts of an earlier attempt. */
+  readonly refusal?: SynodError
 }
 
 /**
@@ -56,6 +58,28 @@ export interface AppendPlan {
  * several partitions; those of `checkKeyProducer` and `keyProducerOptions`.
  */
 export function planAppend(
+  caller: Caller,
+  topic: Topic,
+  records: PlacedDraft | PlacedDraft[],
+  asked: AppendOptions,
+): AppendPlan {
+  try {
+    return planParts(caller, topic, records, asked)
+  } catch (refusal) {
+    if (asked.idempotency === undefined || !isChangeableRefusal(refusal)) throw refusal
+    // The settings may have changed since an earlier attempt. Without them, the records go to the same partitions as then.
+    const config = {
+      ...DEFAULT_TOPIC_CONFIG,
+      partitioner: topic.config.partitioner,
+      recordBytesMax: Infinity,
+    }
+    const plain = ({ draft, partition }: PlacedDraft) => ({ draft, partition })
+    const unconditional = Array.isArray(records) ? records.map(plain) : plain(records)
+    return { ...planParts(caller, { ...topic, config }, unconditional, asked), topic, refusal }
+  }
+}
+
+function planParts(
   caller: Caller,
   topic: Topic,
   records: PlacedDraft | PlacedDraft[],

@@ -1,6 +1,6 @@
 import { hash, randomUUID } from 'node:crypto'
 
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, isChangeableRefusal, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
 import { requireWritableTopic } from '../../../services/log/port/log.ts'
@@ -53,8 +53,13 @@ export async function scheduleRecord(
         hint: 'To make retries safe, send an Idempotency-Key.',
       },
     )
-  if (isRestored !== true || topic.config.origin === null) requireWritableTopic(topic, true)
-  planAppend(caller, topic, placed, options)
+  let { refusal } = planAppend(caller, topic, placed, options)
+  try {
+    if (isRestored !== true || topic.config.origin === null) requireWritableTopic(topic, true)
+  } catch (error) {
+    if (idempotency === undefined || !isChangeableRefusal(error)) throw error
+    refusal = error
+  }
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
   // A generated name comes from the id, so even a request without a key has one.
   const key = idempotency?.key ?? (given === undefined ? randomUUID() : undefined)
@@ -66,8 +71,14 @@ export async function scheduleRecord(
     record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
     requestId,
     fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),
+    isRetryOnly: refusal !== undefined,
   }
-  return { ...(await caller.ports.schedules.put(topic, request, caller.meter.holder)), name }
+  const change = await caller.ports.schedules
+    .put(topic, request, caller.meter.holder)
+    .catch((error: unknown) => {
+      throw refusal !== undefined && hasCode(error, 'schedule-not-found') ? refusal : error
+    })
+  return { ...change, name }
 }
 
 /**

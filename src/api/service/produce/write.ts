@@ -97,7 +97,7 @@ export class ProduceRequest implements GrowingWrite {
  */
 export function appendParts(
   caller: Caller,
-  { topic, options, parts }: Omit<AppendPlan, 'isPinned'>,
+  { topic, options, parts, refusal }: Omit<AppendPlan, 'isPinned'>,
 ): Promise<readonly PartOutcome[]> {
   return new Promise((resolve) => {
     caller.authorize({ rule: 'produce-keys', topic: topic.name })
@@ -136,6 +136,7 @@ export function appendParts(
             conditions,
             acks,
             transaction,
+            refusal,
             holder,
           })
           .then((receipt) => settle(index, { part, receipt }), fail)

@@ -1,4 +1,4 @@
-import { hasCode, isLeaderless, SynodError } from '../../../base/errors.ts'
+import { isChangeableRefusal, hasCode, isLeaderless, SynodError } from '../../../base/errors.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
@@ -67,10 +67,15 @@ export class KeyLog {
   /** Like `Log.append`, for a request with conditions. */
   async append(request: AppendRequest): Promise<AppendReceipt> {
     const { conditions = [], acks } = request
-    await this.#checkKeys(
-      request,
-      conditions.map(({ key }) => key),
-    )
+    try {
+      await this.#checkKeys(
+        request,
+        conditions.map(({ key }) => key),
+      )
+    } catch (refusal) {
+      if (!isChangeableRefusal(refusal)) throw refusal
+      return this.#log.append({ ...request, refusal })
+    }
     return this.#log.append(request, (batch, timeoutMs) => [
       this.#calls.appendIf,
       { batch, conditions, acks, timeoutMs },

@@ -67,6 +67,8 @@ export interface AppendRequest {
   /** Readers get the records only after its commit. It adds 'transaction-ended', 'too-many-transactions' and 'transactions-disabled'. */
   readonly transaction?: TransactionRef | undefined
   readonly acks: 'majority' | 'all'
+  /** The append stores nothing. It returns the receipt of an earlier attempt, or else fails with this error. */
+  readonly refusal?: SynodError | undefined
   /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
   readonly holder?: Holder | undefined
 }

@@ -15,7 +15,7 @@ import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../../../replication/hosting/group-kind.ts'
 import type { RecordTime } from '../retention/checkpoint-ages.ts'
-import { AllInSyncAcks, RunningAppends } from './pending-appends.ts'
+import { AllInSyncAcks, proposalsDecided, RunningAppends } from './pending-appends.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import type { PartitionKeys } from './partition-keys.ts'
 import { decide, readOffered } from '../records/duplicates.ts'
@@ -228,21 +228,44 @@ export class Partition implements HostedGroup, Participant {
     this.appends.enter()
     try {
       if (acks === 'majority') return this.#receiptOf((await this.replica.propose(proposal)).result)
-      const { clock } = this.#shared.host.loop
-      const deadlineMs = clock.nowMs() + timeoutMs
-      this.#allInSyncAcks.reserve()
-      try {
-        const { result, slot: at } = await this.replica.propose(proposal)
-        const outcome = this.#receiptOf(result)
-        const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
-        this.#checkAllAcks()
-        await isOnAll
-        return outcome
-      } finally {
-        this.#allInSyncAcks.release()
-      }
+      return await this.#onAllInSync(() => this.replica.propose(proposal), timeoutMs)
     } finally {
       this.appends.leave()
+    }
+  }
+
+  /**
+   * Leader only. The receipt of an earlier attempt to append this batch, if one is stored. It writes nothing, so it also works
+   * in a full partition. Errors: those of `proposalsDecided`; 'outcome-unknown' with `acks: 'all'`.
+   */
+  async findReceipt(
+    body: Uint8Array,
+    { acks, timeoutMs }: Parameters<Partition['append']>[1],
+  ): Promise<AppendReceipt | undefined> {
+    await proposalsDecided(this.replica, this.#shared.host.loop.clock, timeoutMs)
+    const result = this.#decide(body)
+    if (result.kind !== 'duplicate') return undefined
+    if (acks === 'majority') return this.#receiptOf(result)
+    return this.#onAllInSync(() => Promise.resolve({ result, slot: this.replica.appliedSlot }), timeoutMs)
+  }
+
+  /** Waits until the entry that `store` has applied is durable on all in-sync replicas. */
+  async #onAllInSync(
+    store: () => Promise<{ readonly result: AppliedBatch; readonly slot: number }>,
+    timeoutMs: number,
+  ): Promise<AppendReceipt> {
+    const { clock } = this.#shared.host.loop
+    const deadlineMs = clock.nowMs() + timeoutMs
+    this.#allInSyncAcks.reserve()
+    try {
+      const { result, slot } = await store()
+      const receipt = this.#receiptOf(result)
+      const isOnAll = this.#allInSyncAcks.wait(slot, deadlineMs - clock.nowMs())
+      this.#checkAllAcks()
+      await isOnAll
+      return receipt
+    } finally {
+      this.#allInSyncAcks.release()
     }
   }
 
@@ -270,7 +293,11 @@ export class Partition implements HostedGroup, Participant {
 
   /** Whether the applied state would keep the batch out of the log because of its idempotency fields. */
   isRepeated(body: Uint8Array): boolean {
-    return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs).kind !== 'append'
+    return this.#decide(body).kind !== 'append'
+  }
+
+  #decide(body: Uint8Array) {
+    return decide(this.#machine, readOffered(body), this.#machine.lastAppendedAtMs)
   }
 
   /**

@@ -1,11 +1,27 @@
-import type { Clock, Timers } from '../../../base/time/clock.ts'
+import { sleep, type Clock, type Timers } from '../../../base/time/clock.ts'
 import { Waiters } from '../../../base/time/waiters.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { SynodError } from '../../../base/errors.ts'
+import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
 import { outcomeUnknown, REFUSALS } from '../../../replication/replica/proposals.ts'
 
 /** The limit of concurrent `acks=all` appends per partition. */
 export const ALL_ACKS_MAX = 10_000
+
+const DECISION_POLL_MS = 10
+
+/**
+ * Leader only. Resolves when the entries that are in the log now are applied, including those whose callers have given up.
+ * Errors: 'overloaded', and those of `Replica.readBarrier`.
+ */
+export async function proposalsDecided(replica: AnyReplica, clock: Clock, timeoutMs: number): Promise<void> {
+  const deadlineMs = clock.nowMs() + timeoutMs
+  await replica.readBarrier()
+  for (const { lastSlot } = replica.paxos; replica.appliedSlot < lastSlot; await replica.readBarrier()) {
+    if (clock.nowMs() >= deadlineMs) throw REFUSALS.full()
+    await sleep(clock, DECISION_POLL_MS)
+  }
+}
 
 /** Counts the appends that a partition has accepted, so that a stopping leader can finish them. */
 export class RunningAppends {

@@ -73,6 +73,8 @@ export interface PutSchedule extends ScheduleTiming {
   readonly requestId: string
   /** A short digest of the request. A repeated `requestId` with another one gets 'idempotency-key-reused'. */
   readonly fingerprint: string
+  /** It stores nothing. Unless it repeats an earlier put, it fails with 'schedule-not-found'. */
+  readonly isRetryOnly?: boolean
 }
 
 export interface ScheduleTarget {

@@ -1,0 +1,103 @@
+// Guarantee 2: a final error must not deny a write that an earlier attempt has stored.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
+import { eventually } from '../../../support/eventually.ts'
+import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
+
+const TEXT = 'x'.repeat(2_000)
+const JSON_TYPE = { 'content-type': 'application/json' }
+
+/** Each takes a topic, and a word that tells its attempts from those of another write. */
+type Write = (
+  topic: string,
+  id: string,
+) => readonly [method: string, path: string, body: string, headers: object]
+
+const byKey = (id: string) => ({ 'idempotency-key': id })
+const WRITES: Readonly<Record<string, Write>> = {
+  'a record': (topic, id) => ['POST', `/v1/topics/${topic}/records`, TEXT, byKey(id)],
+  'a record for all replicas': (topic, id) => [
+    'POST',
+    `/v1/topics/${topic}/records?acks=all`,
+    TEXT,
+    byKey(id),
+  ],
+  'a numbered record': (topic, id) => [
+    'POST',
+    `/v1/topics/${topic}/records`,
+    TEXT,
+    { 'producer-id': id, 'producer-epoch': '0', 'producer-seq': '0' },
+  ],
+  'a batch': (topic, id) => [
+    'POST',
+    `/v1/topics/${topic}/batches`,
+    JSON.stringify({ records: [{ text: TEXT }, { text: 'b' }] }),
+    { ...JSON_TYPE, ...byKey(id) },
+  ],
+  'a schedule': (topic, id) => ['POST', `/v1/topics/${topic}/records?delay=1h`, TEXT, byKey(id)],
+  'a transaction': (topic, id) => [
+    'POST',
+    '/v1/transactions',
+    JSON.stringify({ records: [{ topic, text: TEXT }] }),
+    { ...JSON_TYPE, ...byKey(`${topic}-${id}`) },
+  ],
+}
+const ALL = Object.keys(WRITES)
+const VALUE: Write = (topic, id) => [
+  'PUT',
+  `/v1/topics/${topic}/keys/${id}`,
+  TEXT,
+  { ...byKey(id), 'if-none-match': '*' },
+]
+
+/** By the error of a new write: the change of the topic, and the writes that it refuses. */
+const CHANGES: Readonly<Record<string, readonly [Partial<TopicConfig>, readonly string[]]>> = {
+  'topic-closed': [{ closed: true }, [...ALL, 'a value']],
+  'topic-full': [
+    { onFull: 'reject', retentionBytes: 2 ** 20 },
+    [...ALL.filter((name) => name !== 'a schedule'), 'a value'],
+  ],
+  'record-too-large': [{ recordBytesMax: 1_024 }, [...ALL, 'a value']],
+  'key-required': [{ cleanup: 'compact' }, ALL],
+  'key-index-required': [{ keyIndex: false }, ['a value']],
+  'transactions-disabled': [{ transactions: false }, ['a schedule', 'a transaction']],
+}
+
+test('the retry of a stored write gets its receipt, although the topic now refuses new ones', async (t) => {
+  const opened = await openGateway(t)
+  const { topics } = opened.ports
+  const send = (name: string, topic: string, id: string) => {
+    const [method, path, body, headers] = (WRITES[name] ?? VALUE)(topic, `${id}-${name.replaceAll(' ', '-')}`)
+    return opened.call(method, path, { body, headers: { ...headers } })
+  }
+  const placesIn = (text: string) => text.match(/"(?:offset|name)":[^,}]+/g)
+  for (const [code, [change, names]] of Object.entries(CHANGES)) {
+    await topics.add(code, 1, { keyIndex: true })
+    const receipts = new Map<string, string>()
+    for (const name of names) receipts.set(name, (await send(name, code, 'first')).text)
+    if (code === 'topic-full')
+      for (let count = 0; count < 2; count++)
+        await opened.call('POST', `/v1/topics/${code}/records`, { body: 'x'.repeat(600_000) })
+    await topics.change(code, change)
+    for (const name of names) {
+      const problem = (await send(name, code, 'second')).json() as ProblemBody
+      assert.deepEqual([problem.code, problem.sideEffects], [code, 'none'], name)
+      const retry = await send(name, code, 'first')
+      assert.ok(retry.status < 300, `${name}: ${retry.text}`)
+      assert.match(retry.text, /"duplicate":true/)
+      assert.deepEqual(placesIn(retry.text), placesIn(receipts.get(name)!))
+    }
+  }
+})
+
+test('the retry of a transaction gets its receipts after one of its topics was deleted', async (t) => {
+  const { call, ports, api } = await openGateway(t)
+  await ports.topics.add('t')
+  const [method, path, body, headers] = WRITES['a transaction']!('t', 'k')
+  const send = () => call(method, path, { body, headers: { ...headers } })
+  assert.equal((await send()).status, 201)
+  await api.delete('/v1/topics/t').expect(204)
+  await eventually(async () => assert.match((await send()).text, /"offset":0,.*"duplicate":true/))
+})
