@@ -6,7 +6,7 @@ import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import { CodeLine } from '../ui/controls.tsx'
 import { topicLink } from '../ui/links.ts'
-import { lossIn } from '../ui/loss.ts'
+import { lossIn } from '../../src/base/record-loss.ts'
 import type { LoadedGroup } from './use-group.ts'
 
 const REFRESH_MS = 5_000

@@ -1,6 +1,6 @@
 import type { ComponentProps } from 'preact'
 import { useState } from 'preact/hooks'
-import type { TopicConfig } from '../../src/base/topic-settings.ts'
+import { compactsMore, type TopicConfig } from '../../src/base/topic-settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
@@ -8,13 +8,13 @@ import { clusterNowMs } from '../ui/clock.ts'
 import { Confirm } from '../ui/dialog.tsx'
 import { countText } from '../ui/format.ts'
 import { ROOT } from '../ui/links.ts'
-import { loweredLimits } from '../ui/loss.ts'
+import { loweredLimits } from '../../src/base/record-loss.ts'
 import { LossNote, useLoss } from '../ui/loss-note.tsx'
 import { go } from '../ui/router.ts'
 import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { PartitionsField } from './create-topic.tsx'
-import { startsCompaction, warningOf, whyUnused } from './sentences.ts'
+import { warningOf, whyUnused } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 interface ChangeProps {
@@ -37,7 +37,7 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: ke
       verb="Change"
       topic={topic}
       change={{ config }}
-      name={loss.needsName || startsCompaction(topic.config, after) ? topic.name : undefined}
+      name={loss.needsName || compactsMore(topic.config, after) ? topic.name : undefined}
       isInvalid={!isChanged || loss.isCounting}
       onClose={onClose}
     >

@@ -1,18 +1,11 @@
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import type { TopicConfig } from '../../src/base/topic-settings.ts'
+import { countLoss, isHarmless, lossText, type Deletion, type Loss } from '../../src/base/record-loss.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
-import type { Problem, Schemas } from '../api/types.ts'
-import { hasGapsIn, isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
+import type { Problem } from '../api/types.ts'
 
 const REFRESH_MS = 3_000
-
-/** A change that can delete records of a topic. */
-export type Deletion =
-  | { readonly kind: 'topic' }
-  | { readonly kind: 'trim'; readonly partition: number; readonly beforeOffset: number }
-  | { readonly kind: 'settings'; readonly config: Partial<TopicConfig> }
 
 interface LossCount {
   readonly data: Loss | undefined
@@ -28,24 +21,9 @@ export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: ()
   const path = { topic }
   const load = async (signal: AbortSignal): Promise<Loss> => {
     const found = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
-    return { ...(await count(found, signal)), hasGaps: hasGapsIn(found.partitions) }
-  }
-  const count = async ({ partitions, config }: Schemas['Topic'], signal: AbortSignal): Promise<Loss> => {
-    if (deletion?.kind === 'trim') {
-      const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
-      return {
-        ...lossIn(trimmed, (_, { logStart = 0 }) => deletion.beforeOffset - logStart),
-        precision: 'up to',
-      }
-    }
-    if (deletion?.kind !== 'settings') return lossIn(partitions)
-    const limits = loweredLimits(config, { ...config, ...deletion.config })
-    if (limits === undefined) return lossIn([])
-    const toMs = Math.floor(nowMs() - limits.ageMs)
-    if (toMs <= 0) return lossAtLimits(partitions, limits.bytes)
-    const query = { from: new Date(0).toISOString(), to: new Date(toMs).toISOString(), buckets: 1 }
-    const old = await body(api.GET('/v1/topics/{topic}/histogram', { params: { path, query }, signal }))
-    return lossAtLimits(partitions, limits.bytes, old)
+    return countLoss(found, deletion!, nowMs(), (query) =>
+      body(api.GET('/v1/topics/{topic}/histogram', { params: { path, query }, signal })),
+    )
   }
   const { data, problem } = useQuery(deletion && JSON.stringify([topic, deletion]), load, REFRESH_MS)
   const isCounting = deletion !== undefined && data === undefined && problem === undefined

@@ -139,3 +139,18 @@ const CHANGEABLE_REFUSALS: ReadonlySet<ErrorCode> = new Set([
 export function isChangeableRefusal(error: unknown): error is SynodError {
   return error instanceof SynodError && CHANGEABLE_REFUSALS.has(error.code)
 }
+
+/**
+ * Runs the steps that follow a change, which `done` names: "The group was created". Most errors would tell the client that its request
+ * has had no effect, so these get the fact `sideEffects`.
+ */
+export async function afterChange<Result>(done: string, steps: () => Promise<Result>): Promise<Result> {
+  try {
+    return await steps()
+  } catch (cause) {
+    if (!(cause instanceof SynodError) || cause.facts['sideEffects'] === 'possible') throw cause
+    const { code, message, hint, facts, retryAfterMs, isSafeToRetry } = cause
+    const more = { hint, facts: { ...facts, sideEffects: 'possible' }, retryAfterMs, isSafeToRetry, cause }
+    throw new SynodError(code, `${done}, but the rest of the request failed. ${message}`, more)
+  }
+}

@@ -175,3 +175,10 @@ export function cleanupOf(config: TopicConfig): TopicConfig {
 export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)
 
 export const DEFAULT_TOPIC_CONFIG = topicSettings.map<TopicConfig>((setting) => setting.default)
+
+/** Whether compaction removes records after the change that it would have kept before, also because a restore ends. */
+export function compactsMore(before: TopicConfig, after: TopicConfig): boolean {
+  if (!isCompacted(cleanupOf(after))) return false
+  if (!isCompacted(cleanupOf(before))) return true
+  return after.compactAfterMs < before.compactAfterMs || after.tombstoneMs < before.tombstoneMs
+}

@@ -13,7 +13,7 @@ import type { OriginGuard } from './server/cors.ts'
 import { rejectCredentialsInUrl } from './server/credentials.ts'
 import { sentToEventSource } from './server/event-stream.ts'
 import { rejectRequest } from './server/rejection.ts'
-import type { RequestHead } from './server/request.ts'
+import { rejectSecondHost, type RequestHead } from './server/request.ts'
 import { problemResponse, sendProblem, setCommonHeaders, type TextResponse } from './server/response.ts'
 import { Steps } from './steps.ts'
 
@@ -179,6 +179,8 @@ export class Dispatcher {
 
   #route(exchange: Exchange): Promise<void> {
     const { incoming: request } = exchange
+    // The fast path takes no request with a repeated header.
+    rejectSecondHost(request)
     this.#checkHead(request, exchange.outgoing)
     for (const { method, pattern, steps, endpoint } of this.#shortcuts) {
       const match = method === request.method ? pattern.exec(exchange.path) : null

@@ -151,7 +151,8 @@ export function toProblem(
     instance: shorten(instance),
     code,
     retryable: (kind.retryable && !isPartial) || isSafeToRetry,
-    sideEffects: restated?.stored ? 'possible' : kind.sideEffects,
+    sideEffects:
+      restated?.stored || known?.facts['sideEffects'] === 'possible' ? 'possible' : kind.sideEffects,
     hint: shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : kind.hint)),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),

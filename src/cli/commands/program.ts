@@ -1,4 +1,5 @@
 import { Command, CommanderError } from 'commander'
+import { redact } from '../../base/redact.ts'
 import { VERSION } from '../../base/version.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from '../process/errors.ts'
 import { errorColors, type Output } from '../process/output.ts'
@@ -125,6 +126,7 @@ export async function buildProgram(args: readonly string[], output: Output): Pro
 /** Runs the command, and prints its error and the hint if it fails. Returns the exit code. */
 export async function runProgram(args: readonly string[], output: Output): Promise<number> {
   try {
+    rejectCredentials(args)
     await (await buildProgram(args, output)).parseAsync(args, { from: 'user' })
     return EXIT.ok
   } catch (error) {
@@ -135,4 +137,18 @@ export async function runProgram(args: readonly string[], output: Output): Promi
     if (error.hint !== undefined) output.note(error.hint)
     return error.exitCode
   }
+}
+
+/**
+ * A "key" is also the name of a record, so users pass credentials to `--key`. They would be stored where every reader gets them.
+ * The words after `--` belong to another program.
+ */
+function rejectCredentials(args: readonly string[]): void {
+  const own = args.includes('--') && args[0] === 'work' ? args.slice(0, args.indexOf('--')) : args
+  const isCredential = (word: string) =>
+    /^(?:--[\w-]+=)?(?:synod_|eyJ)\S+$/.test(word) && redact(word) !== word
+  if (args[0] === 'key' || args[0] === 'token' || !own.some(isCredential)) return
+  throw new CommandError(EXIT.usage, 'An argument is a secret key or a token, so nothing was sent.', {
+    hint: 'Put credentials into the variable SYNOD_KEY. The option --key means the key of a record.',
+  })
 }

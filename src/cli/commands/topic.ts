@@ -1,12 +1,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { sh } from '../../base/codec/shell-word.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  hasKeyIndex,
-  isCompacted,
-  type TopicConfig,
-} from '../../base/topic-settings.ts'
-import { checkedSegment, getTopic, listTopicNames, recordCount, whichCluster } from '../client/calls.ts'
+import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, type TopicConfig } from '../../base/topic-settings.ts'
+import { checkedSegment, getTopic, listTopicNames } from '../client/calls.ts'
 import { dataOf, given } from '../client/cluster-client.ts'
 import { withSelectionOptions } from '../client/selection.ts'
 import { collectValues, parseWhole, retrySecondsOption, setting } from '../process/arguments.ts'
@@ -17,6 +12,12 @@ import { exportTopic, type ExportOptions } from '../transfer/export.ts'
 import { importTopic, type ImportOptions } from '../transfer/import.ts'
 import { retentionOption, takeBackup } from './backup/backup.ts'
 import { importBackup, type RestoreOptions } from './backup/restore.ts'
+import {
+  checkTopicChange,
+  checkTrim,
+  unconfirmedErasure,
+  unconfirmedTopicDeletion,
+} from '../client/deletions.ts'
 import { waitFor } from './operation.ts'
 import { withClientOptions, type ClientOptions } from './options.ts'
 
@@ -30,12 +31,12 @@ interface ConfirmedOptions extends ClientOptions {
   readonly yes?: boolean
 }
 
-interface TrimOptions extends ClientOptions {
+interface TrimOptions extends ConfirmedOptions {
   readonly partition: number
   readonly before: number
 }
 
-interface EraseOptions extends ClientOptions {
+interface EraseOptions extends ConfirmedOptions {
   readonly key?: string[]
   readonly removed?: boolean
   readonly base64?: boolean
@@ -67,7 +68,7 @@ export function addTopic(program: Command, output: Output): void {
       'each as name=value, such as retentionBytes=10GiB or retentionMs=null',
       setting,
     )
-    .option('--yes', 'confirm that compaction removes the earlier records of each key')
+    .option('--yes', 'confirm a change that deletes records')
     .addHelpText('after', settingsHelp)
     .action((name: string, config: object, options: ConfirmedOptions) => set(name, config, options, output))
   withClientOptions(
@@ -76,7 +77,8 @@ export function addTopic(program: Command, output: Output): void {
       .description('delete the oldest records of a partition')
       .argument('<name>')
       .requiredOption('--partition <number>', 'partition number', parseWhole)
-      .requiredOption('--before <offset>', 'first offset to keep', offset),
+      .requiredOption('--before <offset>', 'first offset to keep', offset)
+      .option('--yes', 'confirm the deletion'),
   ).action((name: string, options: TrimOptions) => trim(name, options, output))
   withClientOptions(
     topic
@@ -89,6 +91,7 @@ export function addTopic(program: Command, output: Output): void {
     .option('--removed', 'no keys: erase only what was trimmed, or deleted with the topic')
     .option('--base64', 'the keys are in base64')
     .option('--no-wait', 'only start the operation')
+    .option('--yes', 'confirm the erasure')
     .action((name: string, keys: string[], options: EraseOptions) => erase(name, keys, options, output))
   addExport(topic, output)
   addImport(topic, output)
@@ -158,17 +161,7 @@ async function set(
   options: ConfirmedOptions,
   output: Output,
 ): Promise<void> {
-  if (options.yes !== true && isCompacted({ cleanup: config.cleanup ?? 'none' })) {
-    const before = await getTopic(options.cluster, name)
-    if (!isCompacted(before.config) && recordCount(before) !== 0)
-      throw new CommandError(
-        EXIT.usage,
-        `Compacting ${name} permanently removes all but the latest record of each key.`,
-        {
-          hint: 'To confirm, add --yes. For latest values that keep their history, set keyIndex=true instead.',
-        },
-      )
-  }
+  if (options.yes !== true) await checkTopicChange(options.cluster, name, config)
   const params = { path: { topic: name } }
   const topic = await dataOf(options.cluster.api.PATCH(TOPIC, { params, body: { config } }))
   const changed = Object.entries(topic.config).filter(([field]) => field in config)
@@ -181,6 +174,7 @@ async function set(
 
 async function trim(name: string, options: TrimOptions, output: Output): Promise<void> {
   const { partition, before: beforeOffset } = options
+  if (options.yes !== true) await checkTrim(options.cluster, name, { partition, beforeOffset })
   const params = { path: { topic: name, partition } }
   const answer = await dataOf(
     options.cluster.api.POST(`${TOPIC}/partitions/{partition}/trim`, { params, body: { beforeOffset } }),
@@ -203,23 +197,19 @@ async function erase(name: string, words: string[], options: EraseOptions, outpu
     throw new CommandError(EXIT.usage, 'No key is given, so nothing was erased.', {
       hint: sh`Name the keys. To erase only what was trimmed or deleted: synod topic erase ${name} --removed`,
     })
+  if (keys.length > 0 && options.yes !== true)
+    throw await unconfirmedErasure(
+      options.cluster,
+      name,
+      options.base64 === true ? { keyBase64: keys } : { key: keys },
+    )
   const params = { path: { topic: name } }
   const body = options.base64 === true ? { keysBase64: keys } : { keys }
   await waitFor(await dataOf(options.cluster.api.POST(`${TOPIC}/erase`, { params, body })), options, output)
 }
 
 async function remove(name: string, options: ConfirmedOptions, output: Output): Promise<void> {
-  if (options.yes !== true) {
-    const topic = await getTopic(options.cluster, name)
-    const count = recordCount(topic)
-    const bound = topic.partitions.some(({ hasGaps }) => hasGaps) ? ' or fewer' : ''
-    const records =
-      count === undefined ? 'records, which cannot be counted now' : countText(count, 'record') + bound
-    const where = await whichCluster(options.cluster)
-    throw new CommandError(EXIT.usage, `Deleting ${name} from ${where} permanently removes its ${records}.`, {
-      hint: sh`To confirm, run: synod topic delete ${name} --yes`,
-    })
-  }
+  if (options.yes !== true) throw await unconfirmedTopicDeletion(options.cluster, name)
   await options.cluster.api.DELETE(TOPIC, { params: { path: { topic: name } } })
   output.line(options.json === true ? JSON.stringify({ deleted: name }) : `Deleted ${name}.`)
 }

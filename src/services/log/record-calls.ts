@@ -116,14 +116,7 @@ export function defineRecordCalls(
         return partition.append(batch, options)
       },
     }),
-    findReceipt: calls.define({
-      name: 'find-receipt',
-      request: APPEND,
-      reply: jsonCodec<AppendReceipt | null>(),
-      effect: () => 'read-only',
-      run: async ({ batch, acks }, { group, timeoutMs }) =>
-        (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,
-    }),
+    findReceipt: defineFindReceipt(calls, registry),
     read: calls.define({
       name: 'read',
       request: jsonCodec<Omit<ReadBounds & ScanRequest, 'signal'> & Consistency>(),
@@ -168,6 +161,17 @@ export function defineRecordCalls(
     }),
     trim: defineTrim(calls, registry),
   }
+}
+
+function defineFindReceipt(calls: CallTable, registry: Registry) {
+  return calls.define({
+    name: 'find-receipt',
+    request: APPEND,
+    reply: jsonCodec<AppendReceipt | null>(),
+    effect: () => 'read-only',
+    run: async ({ batch, acks }, { group, timeoutMs }) =>
+      (await registry.leading(group, Partition).findReceipt(batch, { acks, timeoutMs })) ?? null,
+  })
 }
 
 function defineTrim(calls: CallTable, registry: Registry) {

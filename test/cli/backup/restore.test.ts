@@ -37,7 +37,7 @@ test('a restore brings back records, settings and groups, and workers continue w
   await source.put('table', { key: 'ada', base64: '/wD+', headers: { a: 'b' } }, { key: 'bob' })
   await source.direct('topic set table closed=true')
   await source.topic('emptied', 3)
-  await source.direct('topic trim emptied --partition 0 --before 3')
+  await source.direct('topic trim emptied --partition 0 --before 3 --yes')
   await createQueue(source, 'jobs', { attemptsMax: 3 })
   const { delivery } = await fetchJobs(source, 'jobs', 2)
   await source.api.POST(`${GROUP}/settle`, {
@@ -143,7 +143,7 @@ test('--until cuts the records, moves groups back, and uses the first backup aft
   await source.direct('topic delete deleted --yes')
   await source.direct('group create jobs mailer --from latest')
   const { id } = await backUp()
-  await source.direct('topic trim jobs --partition 0 --before 2')
+  await source.direct('topic trim jobs --partition 0 --before 2 --yes')
   await backUp()
 
   const text = await restore(`--until ${time}`)
@@ -167,7 +167,7 @@ test('--until names the earlier backup if a topic was replaced or trimmed after 
   for (const name of ['kept', 'replaced', 'trimmed']) await source.topic(name, 3)
   const { id } = await backUp()
   const time = await timeBetween()
-  await source.direct('topic trim trimmed --partition 0 --before 1')
+  await source.direct('topic trim trimmed --partition 0 --before 1 --yes')
   await source.direct('topic delete replaced --yes')
   await source.topic('replaced', 1)
   await backUp()

@@ -77,7 +77,8 @@ test('a call of a command', async (t) => {
 
   await t.test('takes a change to the next broker only if it has certainly had no effect', async (t) => {
     const [{ name, proxy: first }, { proxy: second }] = [await scene(t), await scene(t)]
-    const change = () => commandsAt(DEAD_URL, first.url, second.url)(`topic set ${name} retentionMs=60000`)
+    const change = () =>
+      commandsAt(DEAD_URL, first.url, second.url)(`topic set ${name} retentionMs=60000 --yes`)
     first.fault = () => 'lost-response'
     await assert.rejects(change(), { exitCode: EXIT.unavailable, hint: /may have executed it/ })
     first.fault = () => OUTCOME_UNKNOWN

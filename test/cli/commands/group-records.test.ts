@@ -49,10 +49,15 @@ test('synod group, on single records', async (t) => {
       exitCode: 1,
       message: /no parked record has/,
     })
+    await assert.rejects(run(`dismiss ${name} g --all`), { exitCode: 64, message: /dismiss 4 parked/ })
+    await assert.rejects(run(`dismiss ${name} g --error`, 'order 7 not found'), {
+      exitCode: 64,
+      message: /dismiss 2 parked.*1 with: order 8 not found/s,
+    })
     assert.deepEqual(pluck(await checkGroups(clusterAt(url)), 'sentence'), [
       `Group g of ${name}: Parked records. 4 records wait for an operator to replay or dismiss them.`,
     ])
-    await run(`dismiss ${name} g --all`)
+    await run(`dismiss ${name} g --all --yes`)
     assert.deepEqual(pluck(await checkGroups(clusterAt(url)), 'level'), ['ok'])
   })
 

@@ -34,7 +34,7 @@ test('synod group', async (t) => {
     })
     await assert.rejects(commandsAt(url)(`topic delete ${name}`), {
       exitCode: 64,
-      message: /from the cluster \S+ at http.* its 3 records\.$/,
+      message: /^In the cluster \S+ at http.* all 3 records\./s,
     })
     await assert.rejects(run(`delete ${name} .. --yes`), { exitCode: 64 })
     await run(`delete ${name} g --yes`)
@@ -84,7 +84,7 @@ test('synod group', async (t) => {
       assert.equal((await run(`parked ${name} g --json`)).split('\n').length, 101)
       assert.match(await run(`seek ${name} g --to latest --dry-run`), /same position/)
       assert.equal(await run(`replay ${name} g 0@1 0@999`), 'Replayed 1 record.\n1 record was not parked.')
-      assert.equal(await run(`dismiss ${name} g --all`), 'Dismissed 100 records.')
+      assert.equal(await run(`dismiss ${name} g --all --yes`), 'Dismissed 100 records.')
     },
   )
 

@@ -5,8 +5,10 @@ import { CommanderError } from 'commander'
 import { JSON_DEPTH_MAX } from '../../../src/base/codec/json-syntax.ts'
 import { produce, type ProduceOptions } from '../../../src/cli/commands/produce.ts'
 import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
+import { generateKey } from '../../../src/services/access/keys.ts'
 import { NO_QUORUM, OUTCOME_UNKNOWN, type Fault } from '../faulty-proxy.ts'
 import { clusterAt, collectOutput, DEAD_URL, runCommand } from '../run-command.ts'
+import { runSynod } from '../run-synod.ts'
 import { startTopicBroker } from '../topic-scene.ts'
 
 test('synod produce', async (t) => {
@@ -87,6 +89,23 @@ test('synod produce', async (t) => {
       assert.deepEqual(await stored(), ['0@0 a'])
     },
   )
+
+  await t.test('stores no credential as the key of a record', async (t) => {
+    const { name, send, proxy } = await scene(t)
+    const { text } = generateKey()
+    for (const args of [
+      ['produce', name, '--key', text],
+      ['produce', name, `--key=${text}`],
+      ['value', 'put', name, text, 'x'],
+    ]) {
+      const { code, err } = await runSynod([...args, '--url', proxy.url])
+      assert.equal(code, EXIT.usage)
+      assert.match(err, /SYNOD_KEY/)
+      assert.ok(!err.includes(text))
+    }
+    assert.equal(proxy.requests.length, 0)
+    await assert.rejects(send('a\n', { key: text }), { message: /is a credential/ })
+  })
 
   await t.test('gives up after --retry-seconds, and at once when trying again cannot help', async (t) => {
     const { name, send, direct, proxy } = await scene(t)

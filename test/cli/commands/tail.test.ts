@@ -78,7 +78,7 @@ test('synod tail', async (t) => {
 
   await t.test('resolves relative positions to offsets before streaming', async (t) => {
     const { name, follow, direct, streams } = await scene(t, [9, 3])
-    await direct(`topic trim ${name} --partition 1 --before 3`)
+    await direct(`topic trim ${name} --partition 1 --before 3 --yes`)
     follow()
     await eventually(() => assert.deepEqual(streams(), ['0@9,1@3']))
     follow({ from: '-5' })

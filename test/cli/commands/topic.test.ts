@@ -45,6 +45,18 @@ test('synod topic', async (t) => {
     assert.match(await run(`topic show ${name}`), /has a key index/)
   })
 
+  await t.test('asks before a limit deletes records, now or within a minute', async (t) => {
+    const { name, direct: run } = await scene(t, [5])
+    const asks = (settings: string, message: RegExp) =>
+      assert.rejects(run(`topic set ${name} ${settings}`), { exitCode: 64, message, hint: /--yes/ })
+    await run(`topic set ${name} retentionMs=1d`)
+    await asks('retentionMs=30s', /This deletes all 5 records\./)
+    await run(`topic set ${name} cleanup=none retentionMs=30s`)
+    await asks('cleanup=delete', /This deletes all 5 records\./)
+    await run(`topic set ${name} cleanup=compact compactAfterMs=1d --yes`)
+    await asks('compactAfterMs=1h', /Compaction deletes/)
+  })
+
   await t.test('claims no key index for a compacted topic with free placement', async (t) => {
     const { name, run } = await scene(t, [0])
     await run(`topic set ${name} cleanup=compact keyPlacement=free --yes`)
@@ -62,7 +74,12 @@ test('synod topic', async (t) => {
   await t.test('trims a partition and says where it begins', async (t) => {
     const { name, run } = await scene(t, [0, 5])
     const trim = `topic trim ${name} --partition 1 --before`
-    assert.equal(await run(trim, '5'), `Partition 1 of ${name} begins at offset 5.`)
+    await assert.rejects(run(trim, '3'), {
+      exitCode: 64,
+      message: /This deletes 3 of 5 records\./,
+      hint: /--yes/,
+    })
+    assert.equal(await run(trim, '5', '--yes'), `Partition 1 of ${name} begins at offset 5.`)
     assert.deepEqual(JSON.parse(await run(trim, '5', '--json')), { topic: name, partition: 1, logStart: 5 })
     for (const offset of ['-1', 'ten', '9007199254740993'])
       await assert.rejects(run(trim, offset), CommanderError)
@@ -71,21 +88,30 @@ test('synod topic', async (t) => {
   await t.test('erases keys and waits, and names a key that is not base64 only by its place', async (t) => {
     const { name, direct: run, put } = await scene(t)
     await put(...['ada', 'bob', 'cy', 'ada'].map((key) => ({ key, text: 'x' })))
+    await assert.rejects(run(`topic erase ${name} ada bob`), {
+      exitCode: 64,
+      message: /2 keys.*\n.*deletes 3 records\./,
+    })
     assert.match(
-      await run(`topic erase ${name} YWRh --key Ym9i --base64`),
+      await run(`topic erase ${name} YWRh --key Ym9i --base64 --yes`),
       new RegExp(`^op\\d+ \\(erase, 2 keys of ${name}\\) is done.*\\nIt erased at least 3 records`),
     )
-    assert.match(await run(`topic erase ${name} cyy`), /counted no erased record/)
+    assert.match(await run(`topic erase ${name} cyy --yes`), /counted no erased record/)
     await assert.rejects(run(`topic erase ${name}`), { exitCode: 64, hint: /--removed$/ })
     await assert.rejects(run(`topic erase ${name}`, ''), /A key is empty/)
     assert.match(await run(`topic erase ${name} --removed --no-wait`), /trimmed and deleted records/)
-    await assert.rejects(run(`topic erase ${name} ada! --base64`), /keysBase64\[0\] is not base64/)
+    await assert.rejects(run(`topic erase ${name} ada! --base64 --yes`), /keysBase64\[0\] is not base64/)
     await assert.rejects(run('topic erase _synod.audit --removed'), /read-only/)
   })
 
   await t.test('deletes a topic, and escapes its name', async (t) => {
     const { name, run, direct } = await scene(t)
     await direct(`group create ${name} g`)
+    await direct(`schedule put ${name} daily x --delay 1h`)
+    await assert.rejects(direct(`topic delete ${name}`), {
+      exitCode: 64,
+      message: /no records\.\n.*also deletes 1 consumer group and 1 schedule\./,
+    })
     await assert.rejects(run(`topic delete ${name}/groups/g --yes`), ProblemError)
     assert.equal(await run(`topic delete ${name} --yes`), `Deleted ${name}.`)
     assert.equal(await run(`topic list --prefix ${name}`), '')

@@ -37,7 +37,7 @@ test('synod webhook takes a webhook through its life', async (t) => {
 
   assert.match(await synod(`webhook put t1 shop ${receiver.url}`), /^Replaced .* no headers of its own/)
   assert.match(await synod('webhook rotate t1 shop --grace 0'), /whsec_.*no longer sign/s)
-  await assert.rejects(synod('webhook delete t1 shop'), /permanently removes/)
+  await assert.rejects(synod('webhook delete t1 shop'), /permanently delete.*no unfinished records/s)
   await synod('webhook delete t1 shop --yes')
   await assert.rejects(synod('webhook show t1 shop'), /has no webhook 'shop'/)
 })

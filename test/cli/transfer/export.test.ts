@@ -106,7 +106,7 @@ test('synod topic export', async (t) => {
       const { name, run, file, interrupt, recreate, direct } = await scene(t)
       const resume = () => run('-o', file, '--resume')
       await interrupt()
-      await direct(`topic trim ${name} --partition 0 --before 3`)
+      await direct(`topic trim ${name} --partition 0 --before 3 --yes`)
       await assert.rejects(resume(), { exitCode: EXIT.refused, message: /trimmed|begins at|no longer/ })
       writeFileSync(file, '')
       await assert.rejects(resume(), /shorter/)

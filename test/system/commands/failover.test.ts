@@ -31,7 +31,7 @@ test('tail, produce, work and the admin commands continue at another broker of -
   // A worker may get a record twice.
   await within(60_000, () => assert.deepEqual([...new Set(ordersIn(worker.said.out))], lines.toSorted()))
   assert.deepEqual(ordersIn(`${await run('topic export orders')}`.replaceAll('"', '\n')), lines.toSorted())
-  assert.match(await run('topic set orders retentionMs=60000'), /^Changed orders/)
+  assert.match(await run('topic set orders retentionMs=60000 --yes'), /^Changed orders/)
   assert.match(await run('whoami'), new RegExp(`at ${urls[1]} `))
   assert.equal(await run('group list --json').then((text) => JSON.parse(text).groups[0].name), 'mailer')
 })

@@ -6,9 +6,8 @@ import { NO_VALUE } from '../../../services/log/port/keys.ts'
 import type { KeyCondition } from '../../../services/log/port/log.ts'
 import type { RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { Caller } from '../../service/caller.ts'
-import { findIndexedTopic, readLatestValue } from '../../service/keys/latest-values.ts'
+import { planValue, readLatestValue } from '../../service/keys/latest-values.ts'
 import { readTablePage } from '../../service/keys/table.ts'
-import { planAppend } from '../../service/produce/plan.ts'
 import { checkKey, KEY_BYTES_MAX } from '../../service/produce/record-limits.ts'
 import { ProduceRequest } from '../../service/produce/write.ts'
 import { CURSOR_TEXT_MAX } from '../../service/read/cursor.ts'
@@ -262,9 +261,10 @@ async function writeKey(
   try {
     const draft = withContext({ ...parse(), key: keyOf(params, query) }, contextOf(request.incoming))
     const options = appendOptionsOf(request, headers, query.acks)
-    const topic = await findIndexedTopic(request, params.topic)
-    const expected = expectedOf(request, topic, headers)
-    const plan = planAppend(request, topic, { draft, partition: undefined, expected }, options)
+    const plan = await planValue(request, params.topic, draft, options, (topic) =>
+      expectedOf(request, topic, headers),
+    )
+    const { topic } = plan
     const elsewhere = redirectionOf(request, query, plan)
     if (elsewhere !== undefined) return elsewhere
     const outcomes = await write.append(plan)

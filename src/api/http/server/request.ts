@@ -26,6 +26,17 @@ const GROUP_HINT =
   'A consumer group needs acknowledgements. Use POST /v1/topics/{topic}/groups/{group}/next, or a WebSocket at ' +
   '/v1/topics/{topic}/subscribe?group={group}.'
 
+/** Node keeps the first, but a proxy may have routed the request by another one (RFC 9112, 3.2). Error: 'malformed-request'. */
+export function rejectSecondHost({ rawHeaders }: RequestHead): void {
+  let count = 0
+  for (let index = 0; index < rawHeaders.length; index += 2)
+    if (rawHeaders[index]!.length === 4 && rawHeaders[index]!.toLowerCase() === 'host') count++
+  if (count > 1)
+    throw new SynodError('malformed-request', 'The request has more than one Host header.', {
+      hint: 'Send exactly one. If your client does, a proxy has added another.',
+    })
+}
+
 /** The query string without the parameters that tools add. */
 export function withoutToolParameters(search: string): string {
   if (search === '') return search

@@ -10,7 +10,7 @@ import type { OriginGuard } from '../server/cors.ts'
 import { admitRequest, rejectCredentialsInUrl, RequestCredentials } from '../server/credentials.ts'
 import { endWithResponse } from '../server/http-connection.ts'
 import { rejectRequest } from '../server/rejection.ts'
-import { decodePath, parseQuery } from '../server/request.ts'
+import { decodePath, parseQuery, rejectSecondHost } from '../server/request.ts'
 import { SESSION_ROUTE, SUBSCRIBE_ROUTE } from './endpoints.ts'
 import { checkHandshake, createWebSocketServer, rejection } from './handshake.ts'
 import { codecOf, SUBPROTOCOLS } from './session/codecs.ts'
@@ -67,6 +67,7 @@ export class UpgradeHandler {
     const isSession = path === SESSION_ROUTE.path
     context.operationId = (isSession ? SESSION_ROUTE : SUBSCRIBE_ROUTE).operationId
     try {
+      rejectSecondHost(request)
       this.#origins.checkOrigin(request)
       checkHandshake(request)
       rejectCredentialsInUrl(request)

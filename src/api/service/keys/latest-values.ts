@@ -1,11 +1,17 @@
-import { SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError } from '../../../base/errors.ts'
 import { hasKeyIndex } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { patternOfKey } from '../../../services/access/key-patterns.ts'
 import { keyIndexRequired } from '../../../services/log/port/keys.ts'
-import type { StoredRecord, TextOrBytes } from '../../../services/log/port/record.ts'
+import type { StoredRecord, RecordDraft, TextOrBytes } from '../../../services/log/port/record.ts'
 import type { Caller, Need } from '../caller.ts'
-import { partitionOfKey } from '../produce/plan.ts'
+import {
+  partitionOfKey,
+  planAppend,
+  type AppendOptions,
+  type AppendPlan,
+  type PlacedDraft,
+} from '../produce/plan.ts'
 import type { FreshnessOf } from '../read/start.ts'
 import { checkName, findTopic, topicNotFound } from '../topics.ts'
 
@@ -25,6 +31,28 @@ export async function findIndexedTopic(caller: Caller, name: string): Promise<To
   const topic = await findTopic(caller, name, { linearizable: true })
   if (hasKeyIndex(topic.config)) return topic
   throw keyIndexRequired(topic)
+}
+
+/** Plans the write of a key's latest value. Errors: those of `findIndexedTopic` and `planAppend`. */
+export async function planValue(
+  caller: Caller,
+  name: string,
+  draft: RecordDraft,
+  options: AppendOptions,
+  expectedIn: (topic: Topic) => PlacedDraft['expected'],
+): Promise<AppendPlan> {
+  let topic: Topic
+  try {
+    topic = await findIndexedTopic(caller, name)
+  } catch (refusal) {
+    if (options.idempotency === undefined || !hasCode(refusal, 'key-index-required')) throw refusal
+    // An earlier attempt may have been stored before the index was turned off.
+    return {
+      ...planAppend(caller, await findTopic(caller, name), { draft, partition: undefined }, options),
+      refusal,
+    }
+  }
+  return planAppend(caller, topic, { draft, partition: undefined, expected: expectedIn(topic) }, options)
 }
 
 /** Errors: 'key-not-found', and those of `Caller.authorize`, `findIndexedTopic` and `LatestValues.get`. */

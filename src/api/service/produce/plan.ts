@@ -1,6 +1,8 @@
 import { isChangeableRefusal, SynodError, type ErrorFacts } from '../../../base/errors.ts'
 import { DEFAULT_TOPIC_CONFIG, hasKeyIndex, isCompacted } from '../../../base/topic-settings.ts'
 import type { Topic } from '../../../base/topic.ts'
+import { KEY_TEXT } from '../../../services/access/keys.ts'
+import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
 import {
   CONDITIONS_PER_BATCH_MAX,
   keyIndexRequired,
@@ -204,12 +206,21 @@ export function allowsGaps({ idempotency }: AppendOptions): boolean {
   return idempotency?.kind === 'producer' && idempotency.gaps === true
 }
 
-/** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large', 'key-required'. */
+/** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large', 'key-required', 'invalid-field'. */
 export function checkRecord(caller: Caller, topic: Topic, draft: RecordDraft, index?: number): void {
   const bytesMax = Math.min(caller.options.recordBytesMax, topic.config.recordBytesMax)
   const byteCount = draftBytes(draft)
   if (byteCount > bytesMax) throw recordTooLarge(byteCount, bytesMax, index)
-  if (draft.key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
+  const { key } = draft
+  if (key === undefined && isCompacted(topic.config)) throw keyRequired(topic, index)
+  if (typeof key === 'string' && key.startsWith('synod_') && (KEY_TEXT.test(key) || TOKEN_TEXT.test(key)))
+    throw new SynodError(
+      'invalid-field',
+      'The key of a record is a credential, which every reader would get.',
+      {
+        hint: 'Send credentials as `Authorization: Bearer …`. The key of a record names what it is about, such as a customer.',
+      },
+    )
 }
 
 export function keyRequired({ name }: Topic, index: number | undefined, facts: ErrorFacts = {}): SynodError {

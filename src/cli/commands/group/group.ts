@@ -2,12 +2,13 @@ import { Option, type Command } from 'commander'
 import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../../services/groups/port/settings.ts'
-import { checkedSegment, getGroup, groupPath, whichCluster } from '../../client/calls.ts'
+import { checkedSegment, getGroup, groupPath } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { POSITIONS, setting, parseWhole } from '../../process/arguments.ts'
 import { chosenSelection, withSelectionOptions, type SelectionOptions } from '../../client/selection.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import type { Output } from '../../process/output.ts'
+import { confirmationNeeded, unfinishedText } from '../../client/deletions.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 import { addRecordCommands } from './records.ts'
 import { deadLetterText, redrive, REDRIVE_HELP } from './redrive.ts'
@@ -174,12 +175,11 @@ async function removeMember(run: GroupRun, member: string): Promise<void> {
 
 async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
   if (run.yes !== true)
-    throw new CommandError(
-      EXIT.usage,
-      `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its positions.`,
-      {
-        hint: sh`Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
-      },
+    throw await confirmationNeeded(
+      run.cluster,
+      `delete ${title(run)} with its positions`,
+      [await unfinishedText(run.cluster, run)],
+      'Stop its workers first, or they may create it again and start over. ',
     )
   await run.cluster.api.DELETE(GROUP_ROUTE, { params: { path: groupPath(run) } })
   print(run, { deleted: run.name }, `Deleted ${title(run)}.`)

@@ -9,12 +9,15 @@ import { dataOf, given } from '../../client/cluster-client.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors } from '../../process/output.ts'
 import { countText, durationText, recordText, table } from '../../process/text.ts'
+import { confirmationNeeded } from '../../client/deletions.ts'
 import { GROUP_ROUTE, print, title, type AddSubcommand, type GroupRun } from './subcommands.ts'
 import { numberText, reasonText } from './text.ts'
 
 /** People say "running", and the API says "leased". */
 const STATES = { running: 'leased', leased: 'leased', waiting: 'waiting', parked: 'parked' } as const
 const WORDS = { leased: 'running', waiting: 'waiting', parked: 'parked' } as const
+
+const REASONS_SHOWN = 5
 
 const ACTIONS = {
   retry: { help: 'make waiting records due now', done: 'Retrying' },
@@ -27,6 +30,7 @@ interface Selection {
   readonly state?: keyof typeof STATES | undefined
   readonly error?: string | undefined
   readonly all?: boolean | undefined
+  readonly yes?: boolean | undefined
 }
 
 export function addRecordCommands(add: AddSubcommand): void {
@@ -47,6 +51,8 @@ export function addRecordCommands(add: AddSubcommand): void {
       .argument('[records...]', 'each as PARTITION@OFFSET, such as 0@17')
       .addOption(error())
       .option('--all', `all ${RECORD_ACTIONS[action][0]} records`)
+    if (action === 'dismiss')
+      command.option('--yes', 'confirm --all, or an --error that also takes similar ones')
     if (action === 'park')
       command.addOption(state('for --all and --error (default: waiting)', ['waiting', 'running', 'leased']))
   }
@@ -146,6 +152,7 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
       `Say what to ${action}: either records such as 0@17, or --error TEXT, or --all.`,
       { hint },
     )
+  if (action === 'dismiss' && records.length === 0 && run.yes !== true) await checkDismissal(run)
   const state = run.state === undefined ? RECORD_ACTIONS[action][0] : STATES[run.state]
   const body = records.length > 0 ? { action, records } : given({ action, state, error })
   const result = await dataOf(
@@ -162,4 +169,25 @@ async function act(run: GroupRun<Selection>, action: RecordAction, records: stri
   print(run, result, `${ACTIONS[action].done} ${countText(result.changed, 'record')}.`)
   const missed = new Set(records).size - result.changed
   if (missed > 0) run.output.note(`${countText(missed, 'record was', 'records were')} not ${states}.`)
+}
+
+/** Errors: `usage` if it takes a record that the user has named neither by its id nor by its exact error. */
+async function checkDismissal(run: GroupRun<Selection>): Promise<void> {
+  const counts = new Map<string | undefined, number>()
+  for await (const item of unfinished(run, 'parked')) {
+    const { reason } = JSON.parse(item) as Schemas['UnfinishedRecord']
+    counts.set(reason, (counts.get(reason) ?? 0) + 1)
+  }
+  if ([...counts.keys()].every((reason) => run.error !== undefined && reason === run.error)) return
+  const total = [...counts.values()].reduce((sum, count) => sum + count)
+  const lines = [...counts]
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, REASONS_SHOWN)
+    .map(([reason = '(no reason)', count]) => `${numberText(count)} with: ${reasonText(reason)}`)
+  if (counts.size > REASONS_SHOWN) lines.push(`and ${countText(counts.size - REASONS_SHOWN, 'other error')}`)
+  throw await confirmationNeeded(
+    run.cluster,
+    `dismiss ${countText(total, 'parked record')} of ${title(run)}`,
+    lines,
+  )
 }

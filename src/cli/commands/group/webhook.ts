@@ -3,7 +3,7 @@ import { sh } from '../../../base/codec/shell-word.ts'
 import { pages, type Schemas } from '../../../../clients/typescript/src/api.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
 import { WEBHOOK_NAME, WEBHOOK_NAME_HINT } from '../../../services/metadata/port/webhook.ts'
-import { checkedSegment, groupPath, groupStateText, whichCluster } from '../../client/calls.ts'
+import { checkedSegment, groupPath, groupStateText } from '../../client/calls.ts'
 import { dataOf, given } from '../../client/cluster-client.ts'
 import { variable } from '../../client/credentials.ts'
 import { withHint } from '../../client/errors.ts'
@@ -12,6 +12,7 @@ import { parseDuration, POSITIONS, setting } from '../../process/arguments.ts'
 import { CommandError, EXIT } from '../../process/errors.ts'
 import { outColors, type Output } from '../../process/output.ts'
 import { countText, durationText, settingsText, table } from '../../process/text.ts'
+import { confirmationNeeded, unfinishedText } from '../../client/deletions.ts'
 import { withClientOptions, type ClientOptions } from '../options.ts'
 import { checkSettings } from './group.ts'
 import { GROUP_ROUTE, print, type GroupRun } from './subcommands.ts'
@@ -219,11 +220,9 @@ async function replay(run: GroupRun): Promise<void> {
 
 async function remove(run: GroupRun<{ yes?: boolean }>): Promise<void> {
   if (run.yes !== true)
-    throw new CommandError(
-      EXIT.usage,
-      `Deleting ${title(run)} from ${await whichCluster(run.cluster)} permanently removes its secret and its position.`,
-      { hint: sh`To confirm, run: synod webhook delete ${run.topic} ${run.name} --yes` },
-    )
+    throw await confirmationNeeded(run.cluster, `delete ${title(run)} with its secret and its position`, [
+      await unfinishedText(run.cluster, { ...run, name: webhookGroup(run.name) }),
+    ])
   await run.cluster.api.DELETE(ROUTE, { params: paramsOf(run) })
   print(run, { deleted: run.name }, `Deleted ${title(run)}.`)
 }

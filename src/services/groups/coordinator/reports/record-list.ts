@@ -25,8 +25,9 @@ const NO_REASON = '(no reason)'
 /** Deriving this many patterns takes a few milliseconds. */
 const PATTERNS_PER_TURN = 1_000
 
+/** A number behind a word that announces a code, or one that may be an error of HTTP or SMTP. An id such as 404 stays too, which is harmless. */
 const STATUS =
-  /\b(?:(?:status|code|http|smtp)[ :=]{1,3}\d{1,3}|(?:said|returned|responded with) [45]\d\d)\b(?![.@-]\w)/iu
+  /(?:\b(?:status|code|http|smtp|err(?:no|or)|sqlstate|exit|signal)[ :=]{1,3}\d{1,5}|(?<![\w./#@+-]|\d[:,])[45]\d\d)\b(?![.@:,-]\w)/iu
 const WORD = /[\p{L}\p{N}_@+-]+(?:\.[\p{L}\p{N}_@+-]+)*/u
 const STATUS_OR_WORD = new RegExp(`(${STATUS.source})|${WORD.source}`, 'giu')
 /** A number or a word with one, an address, a hash, or an id like `cus_NffrFeUfNVxHib`. */

@@ -1,16 +1,33 @@
-import { cleanupOf, type TopicConfig } from '../../src/base/topic-settings.ts'
-import type { Schemas } from '../api/types.ts'
-import { countText, plural } from './format.ts'
+// Counts the records that a change of a topic deletes. The console and the command ask with the same figures and words.
+import { cleanupOf, type TopicConfig } from './topic-settings.ts'
 
-type Partition = Schemas['Partition']
+/** As the API describes it. Its figures are missing if no replica has responded. */
+interface Partition {
+  readonly partition: number
+  readonly logStart?: number
+  readonly highWatermark?: number
+  readonly sizeBytes?: number
+  readonly hasGaps?: boolean
+}
+
+interface Histogram {
+  readonly counts: readonly number[]
+  readonly missingPartitions: readonly number[]
+}
+
+/** A change that can delete records of a topic. */
+export type Deletion =
+  | { readonly kind: 'topic' }
+  | { readonly kind: 'trim'; readonly partition: number; readonly beforeOffset: number }
+  | { readonly kind: 'settings'; readonly config: Partial<TopicConfig> }
 
 /** The records that a change deletes. */
 export interface Loss {
   readonly count: number
   /** Of how many. */
   readonly total: number
-  /** Brokers delete only whole batches, so a trim may take fewer records, and a limit is an estimate. */
-  readonly precision?: 'about' | 'up to'
+  /** A limit deletes only whole batches, so its count is an estimate. */
+  readonly precision?: 'about'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
   /** The counts are of offsets, and compaction or an erasure may have removed some of their records. */
@@ -56,11 +73,7 @@ export function lossIn(
 }
 
 /** `old` counts the records beyond a new age limit, if there is one. Both limits take the oldest records first. */
-export function lossAtLimits(
-  partitions: readonly Partition[],
-  bytes: number,
-  old?: Pick<Schemas['Histogram'], 'counts' | 'missingPartitions'>,
-): Loss {
+export function lossAtLimits(partitions: readonly Partition[], bytes: number, old?: Histogram): Loss {
   const bySize = lossIn(partitions, (records, { sizeBytes = 0 }) =>
     sizeBytes > bytes ? Math.ceil(records * (1 - bytes / sizeBytes)) : 0,
   )
@@ -72,6 +85,32 @@ export function lossAtLimits(
     unknownCount: Math.max(bySize.unknownCount, old?.missingPartitions.length ?? 0),
   }
 }
+
+/** `nowMs` is the time at which an age limit is applied. `histogram` calls the topic's route of that name. */
+export async function countLoss(
+  { partitions, config }: { readonly partitions: readonly Partition[]; readonly config: TopicConfig },
+  deletion: Deletion,
+  nowMs: number,
+  histogram: (query: { from: string; to: string; buckets: number }) => Promise<Histogram>,
+): Promise<Loss> {
+  const hasGaps = hasGapsIn(partitions)
+  if (deletion.kind === 'topic') return { ...lossIn(partitions), hasGaps }
+  if (deletion.kind === 'trim') {
+    const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
+    return { ...lossIn(trimmed, (_, { logStart = 0 }) => deletion.beforeOffset - logStart), hasGaps }
+  }
+  const limits = loweredLimits(config, { ...config, ...deletion.config })
+  if (limits === undefined) return lossIn([])
+  const toMs = Math.floor(nowMs - limits.ageMs)
+  const old =
+    toMs > 0
+      ? await histogram({ from: new Date(0).toISOString(), to: new Date(toMs).toISOString(), buckets: 1 })
+      : undefined
+  return { ...lossAtLimits(partitions, limits.bytes, old), hasGaps }
+}
+
+const plural = (count: number, noun: string) =>
+  `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
 
 export const isHarmless = (loss: Loss | undefined): boolean => loss?.count === 0 && loss.unknownCount === 0
 
@@ -85,5 +124,5 @@ export function lossText(loss: Loss): string {
   if (hasGaps === true) return `This deletes up to ${plural(count, 'record')}.`
   if (count === total)
     return `This deletes ${count === 1 ? 'the only record' : `all ${plural(count, 'record')}`}.`
-  return `This deletes ${precision === undefined ? '' : `${precision} `}${countText(count)} of ${plural(total, 'record')}.`
+  return `This deletes ${precision === undefined ? '' : `${precision} `}${count.toLocaleString('en')} of ${plural(total, 'record')}.`
 }

@@ -1,0 +1,156 @@
+// A command that deletes something first counts all that it would delete, and does so only with --yes.
+import type { Schemas } from '../../../clients/typescript/src/api.ts'
+import { countLoss, hasGapsIn, isHarmless, lossText, type Deletion } from '../../base/record-loss.ts'
+import { compactsMore, type TopicConfig } from '../../base/topic-settings.ts'
+import { isWebhookGroup } from '../../services/groups/port/name.ts'
+import { getGroup, getTopic, whichCluster, type NamedGroup } from './calls.ts'
+import { dataOf, type ClusterClient } from './cluster-client.ts'
+import { isProblemWith } from './errors.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { countText } from '../process/text.ts'
+
+/** A new age limit also takes the records that reach it before the user can react. */
+const REACTION_MS = 60_000
+/** Counting the records of keys reads the topic. */
+const KEY_COUNT_MS = 10_000
+
+const TOPIC = '/v1/topics/{topic}'
+
+/** The error of a command that lacks --yes. `change` completes "this would permanently …", and `losses` are whole sentences. */
+export async function confirmationNeeded(
+  cluster: ClusterClient,
+  change: string,
+  losses: readonly string[],
+  advice = '',
+): Promise<CommandError> {
+  const question = `In ${await whichCluster(cluster)}, this would permanently ${change}.`
+  return new CommandError(EXIT.usage, [question, ...losses].join('\n  '), {
+    hint: `Nothing has changed. ${advice}To confirm, repeat the command with --yes.`,
+  })
+}
+
+/** A sentence about the records that the change deletes. Undefined if there are none. */
+async function recordsText(cluster: ClusterClient, topic: Schemas['Topic'], deletion: Deletion) {
+  const path = { topic: topic.name }
+  const loss = await countLoss(topic, deletion, Date.now() + REACTION_MS, (query) =>
+    dataOf(cluster.api.GET(`${TOPIC}/histogram`, { params: { path, query } })),
+  )
+  return isHarmless(loss) ? undefined : lossText(loss)
+}
+
+/** Errors: `usage` if the settings delete records. */
+export async function checkTopicChange(
+  cluster: ClusterClient,
+  name: string,
+  config: Partial<TopicConfig>,
+): Promise<void> {
+  const topic = await getTopic(cluster, name)
+  const trimmed = await recordsText(cluster, topic, { kind: 'settings', config })
+  const isCompacting =
+    compactsMore(topic.config, { ...topic.config, ...config }) &&
+    (await recordsText(cluster, topic, { kind: 'topic' })) !== undefined
+  if (trimmed === undefined && !isCompacting) return
+  const compacted = isCompacting
+    ? 'Compaction deletes all but the latest record of each key, and then tombstones.'
+    : []
+  const advice = isCompacting ? 'For latest values that keep their history, set keyIndex=true instead. ' : ''
+  throw await confirmationNeeded(
+    cluster,
+    `remove records from ${name}`,
+    [trimmed ?? [], compacted].flat(),
+    advice,
+  )
+}
+
+/** Errors: `usage` if the trim deletes records. */
+export async function checkTrim(
+  cluster: ClusterClient,
+  name: string,
+  trim: { readonly partition: number; readonly beforeOffset: number },
+): Promise<void> {
+  const loss = await recordsText(cluster, await getTopic(cluster, name), { kind: 'trim', ...trim })
+  if (loss !== undefined)
+    throw await confirmationNeeded(cluster, `trim partition ${trim.partition} of ${name}`, [loss])
+}
+
+export async function unconfirmedErasure(
+  cluster: ClusterClient,
+  name: string,
+  keys: { readonly key: string[] } | { readonly keyBase64: string[] },
+): Promise<CommandError> {
+  const { partitions } = await getTopic(cluster, name)
+  const deadlineMs = Date.now() + KEY_COUNT_MS
+  let [count, from, isComplete] = [0, 'earliest', false]
+  while (!isComplete && Date.now() < deadlineMs) {
+    const params = { path: { topic: name }, query: { ...keys, from, limit: 1_000 } }
+    const page = await dataOf(cluster.api.GET(`${TOPIC}/records`, { params })).catch(() => undefined)
+    if (page === undefined) break
+    count += page.records.length
+    from = `cursor:${page.cursor}`
+    isComplete = page.upToDate
+  }
+  const records = countText(count, 'record') + (isComplete ? '' : ', and any that could not be counted')
+  const earlier = hasGapsIn(partitions) || partitions.some(({ logStart }) => logStart !== 0)
+  return confirmationNeeded(
+    cluster,
+    `erase ${countText(Object.values(keys)[0]!.length, 'key')} from ${name}`,
+    [
+      `This deletes ${records}${earlier ? ', and what remains of removed ones' : ''}.`,
+      'It also cancels the schedules of records with these keys.',
+    ],
+  )
+}
+
+export async function unconfirmedTopicDeletion(cluster: ClusterClient, name: string): Promise<CommandError> {
+  const params = { path: { topic: name } }
+  const topic = await getTopic(cluster, name)
+  const [records, groups, schedules] = await Promise.all([
+    recordsText(cluster, topic, { kind: 'topic' }),
+    dataOf(cluster.api.GET(`${TOPIC}/groups`, { params })).catch(() => undefined),
+    dataOf(cluster.api.GET(`${TOPIC}/schedules`, { params: { ...params, query: { limit: 1 } } })).catch(
+      () => undefined,
+    ),
+  ])
+  const webhooks = await dataOf(cluster.api.GET(`${TOPIC}/webhooks`, { params })).catch(() => undefined)
+  const groupsOfUsers = groups && {
+    ...groups,
+    items: groups.items.filter((group) => !isWebhookGroup(group.name)),
+  }
+  const others = [
+    listedText(groupsOfUsers, 'consumer group'),
+    listedText(webhooks, 'webhook'),
+    schedules === undefined
+      ? 'any schedules'
+      : schedules.total > 0
+        ? countText(schedules.total, 'schedule')
+        : [],
+  ].flat()
+  return confirmationNeeded(cluster, `delete ${name}`, [
+    records ?? 'It has no records.',
+    ...(others.length === 0 ? [] : [`It also deletes ${new Intl.ListFormat('en-GB').format(others)}.`]),
+  ])
+}
+
+/** Counts the first page of a list, which is undefined if it could not be read. */
+function listedText(
+  page:
+    | { readonly items: readonly unknown[]; readonly nextPageToken?: string; readonly incomplete?: boolean }
+    | undefined,
+  noun: string,
+): string[] {
+  const isWhole = page !== undefined && page.nextPageToken === undefined && page.incomplete !== true
+  const count = page?.items.length ?? 0
+  if (count === 0) return isWhole ? [] : [`any ${noun}s`]
+  return [`${isWhole ? '' : 'at least '}${countText(count, noun)}`]
+}
+
+/** A sentence about the work that a group, or the group of a webhook, has not finished. */
+export async function unfinishedText(cluster: ClusterClient, group: NamedGroup): Promise<string> {
+  const status = await getGroup(cluster, group).catch((error: unknown) => {
+    if (isProblemWith(error, 'topic-not-found')) throw error
+  })
+  if (status === undefined || status.unknownPartitions > 0)
+    return 'Its unfinished records cannot be counted now.'
+  if (status.lag + status.parked === 0) return 'It has no unfinished records.'
+  return `It forgets ${countText(status.lag, 'unfinished record')} and ${countText(status.parked, 'parked record')}.`
+}
