@@ -3302,6 +3302,79 @@ components:
         - group
       additionalProperties: false
       description: Set `delivery`, and `done` or `rest`. The member of an ordered group sets `fence` and `done` instead, with the next records of one partition.
+    OpenTransactionList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/OpenTransaction"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    OpenTransaction:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[\da-z]{1,11}-\d{1,16}$
+          description: Names one transaction, and never a later one.
+          example: 8x2k1f9a3c-17
+        transactionalId:
+          type: string
+          description: The `transactional.id` of its Kafka producer.
+        owner:
+          type: string
+          description: The caller that began it. Omitted if a broker did, to append scheduled records.
+          example: key:KijqdREQEUr1
+        state:
+          type: string
+          enum:
+            - open
+            - committing
+            - aborting
+          description: After `open`, it is decided, and waits until all its partitions know that.
+        startedAt:
+          type: string
+          format: date-time
+          description: When it began.
+          example: 2026-01-31T12:00:00.000Z
+        timeoutMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: It is aborted when it has been open for this long.
+          format: int64
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/TransactionPartition"
+          description: Those that it writes to, of the topics that the caller may see.
+      required:
+        - name
+        - state
+        - startedAt
+        - timeoutMs
+        - partitions
+    TransactionPartition:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+      required:
+        - topic
+        - partition
     ScheduleInput:
       type: object
       properties:
@@ -3403,6 +3476,13 @@ components:
           format: date-time
           description: When the record is due next.
           example: 2026-01-31T12:00:00.000Z
+        owner:
+          type: string
+          description: The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+          example: key:KijqdREQEUr1
+        problem:
+          type: string
+          description: Present while it is stopped, because its owner has lost a right. It keeps its record.
         cron:
           type: string
           pattern: ^[ -~]{1,200}$
@@ -3459,6 +3539,7 @@ components:
       required:
         - name
         - at
+        - owner
       description: Only a caller that may read the topic gets the fields of the record.
     ScheduleMove:
       type: object
@@ -5386,7 +5467,8 @@ components:
           example: mailer
         owner:
           type: string
-          description: The principal that has last put it.
+          description: The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+          example: key:KijqdREQEUr1
         createdAt:
           type: string
           format: date-time
@@ -6316,7 +6398,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the caller may do.
           example:
@@ -6458,7 +6540,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: "A subset of the key’s grants, such as `read:orders/ada` of `read:orders`. Default: all of them."
           example:
@@ -6512,7 +6594,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6536,6 +6618,8 @@ components:
             description: The id of a broker.
             example: "1"
           description: The change holds at all brokers except these, which are down or did not confirm it in time.
+        ended:
+          $ref: "#/components/schemas/OwnedWork"
         key:
           type: string
           description: The secret. It is shown only this once.
@@ -6546,6 +6630,62 @@ components:
         - limits
         - brokersBehind
         - key
+    OwnedWork:
+      type: object
+      properties:
+        transactions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of open transactions.
+          format: int64
+        schedules:
+          type: array
+          items:
+            $ref: "#/components/schemas/OwnedSchedules"
+        webhooks:
+          type: array
+          items:
+            $ref: "#/components/schemas/OwnedWebhook"
+        incomplete:
+          type: boolean
+          description: True if a shard did not respond, so there may be more.
+      required:
+        - transactions
+        - schedules
+        - webhooks
+      description: When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+    OwnedSchedules:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of schedules.
+          format: int64
+      required:
+        - topic
+        - count
+    OwnedWebhook:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        name:
+          type: string
+          description: The name of the webhook.
+      required:
+        - topic
+        - name
     KeySpec:
       type: object
       properties:
@@ -6557,7 +6697,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6601,7 +6741,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6639,7 +6779,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6682,7 +6822,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6706,6 +6846,8 @@ components:
             description: The id of a broker.
             example: "1"
           description: The change holds at all brokers except these, which are down or did not confirm it in time.
+        ended:
+          $ref: "#/components/schemas/OwnedWork"
       required:
         - id
         - name
@@ -6723,7 +6865,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: Replaces all grants.
           example:
@@ -6811,7 +6953,7 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$
           maxItems: 100
           description: What the key allows.
           example:
@@ -6971,6 +7113,8 @@ components:
             description: The id of a broker.
             example: "1"
           description: The change holds at all brokers except these, which are down or did not confirm it in time.
+        ended:
+          $ref: "#/components/schemas/OwnedWork"
       required:
         - name
         - kind
@@ -7058,14 +7202,14 @@ components:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join|transact):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: What a matching caller may do. `{sub}` stands for its subject.
         within:
           type: array
           items:
             type: string
-            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|join:(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage):(?:[\w.-]{1,249}\*?|\*)|(?:join|transact):(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,255}\*?|\*)|(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,256}\*?)$|^(?:read|produce|manage|join|transact):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$|^(?:read|produce):(?:[\w.-]{1,249}\*?|\*)\/(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){0,60}\{sub\}(?:(?:[\w.~-]|%(?:[0189A-F][0-9A-F]|2[0-9A-CF]|3[A-F]|[46]0|5[B-E]|7[B-DF])){1,60}\*?)?$
           maxItems: 100
           description: The claim lists grants, and each counts if these cover it.
         limits:
@@ -7262,6 +7406,16 @@ components:
       required:
         - resource
         - bearer_methods_supported
+    WorkTransfer:
+      type: object
+      properties:
+        key:
+          type: string
+          pattern: ^[\dA-Za-z]{12}$
+          description: The id of the key that becomes the owner.
+      required:
+        - key
+      additionalProperties: false
   parameters:
     topic-path:
       schema:
@@ -7283,6 +7437,15 @@ components:
       description: The name of a consumer group, with at most 255 bytes.
       name: group
       in: path
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 750
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
     redirect-query:
       schema:
         type: string
@@ -7294,15 +7457,6 @@ components:
       required: false
       description: "`true` returns 307 if one other broker leads all partitions of the request."
       name: redirect
-      in: query
-    pageToken-query:
-      schema:
-        type: string
-        maxLength: 750
-        description: The `nextPageToken` of the previous page.
-      required: false
-      description: The `nextPageToken` of the previous page.
-      name: pageToken
       in: query
     partition-path:
       schema:
@@ -7316,6 +7470,18 @@ components:
       description: The partition number, starting at 0.
       name: partition
       in: path
+    limit-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 1000
+        default: 100
+        description: The maximum number of items.
+      required: false
+      description: The maximum number of items.
+      name: limit
+      in: query
     consistency-query:
       schema:
         type: string
@@ -7338,18 +7504,6 @@ components:
       description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
       name: read-after
       in: header
-    limit-query:
-      schema:
-        type: integer
-        format: int64
-        minimum: 1
-        maximum: 1000
-        default: 100
-        description: The maximum number of items.
-      required: false
-      description: The maximum number of items.
-      name: limit
-      in: query
     acks-query:
       schema:
         type: string
@@ -7750,6 +7904,16 @@ components:
       required: true
       description: The id of an operation.
       name: operation
+      in: path
+    owner-path:
+      schema:
+        type: string
+        pattern: ^(?:key:[\dA-Za-z]{12}|issuer:[\w.-]{1,64}|anonymous|cluster-secret)$
+        description: "`key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+        example: key:KijqdREQEUr1
+      required: true
+      description: "`key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist."
+      name: owner
       in: path
   headers:
     Location:
@@ -8609,6 +8773,70 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/BatchReceipt"
+        default:
+          $ref: "#/components/responses/Problem"
+    get:
+      operationId: listTransactions
+      tags:
+        - records
+      summary: List the transactions that have not ended
+      description: They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-cursor
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: List only those that write to this topic.
+            example: orders
+          required: false
+          description: List only those that write to this topic.
+          name: topic
+          in: query
+      responses:
+        "200":
+          description: A page of transactions.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/OpenTransactionList"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/transactions/{transaction}/abort:
+    post:
+      operationId: abortTransaction
+      tags:
+        - records
+      summary: Abort an open transaction
+      description: No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+      x-problems:
+        - not-found
+        - transaction-ended
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[\da-z]{1,11}-\d{1,16}$
+            description: Names one transaction, and never a later one.
+            example: 8x2k1f9a3c-17
+          required: true
+          description: Names one transaction, and never a later one.
+          name: transaction
+          in: path
+      responses:
+        "200":
+          description: Aborted.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/OpenTransaction"
         default:
           $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/schedules/{schedule}:
@@ -12031,7 +12259,7 @@ paths:
       tags:
         - access
       summary: Create a key
-      description: Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+      description: Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
       x-problems:
         - malformed-json
         - unknown-field
@@ -12191,7 +12419,7 @@ paths:
       tags:
         - access
       summary: Revoke a key and its tokens
-      description: Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+      description: Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
       x-problems:
         - not-found
         - etag-mismatch
@@ -12396,7 +12624,7 @@ paths:
       tags:
         - access
       summary: Stop accepting the credentials of an issuer
-      description: Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+      description: Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
       x-problems:
         - not-found
         - etag-mismatch
@@ -12455,6 +12683,64 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ProtectedResource"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/owners/{owner}:
+    get:
+      operationId: getOwnedWork
+      tags:
+        - access
+      summary: Show the transactions, schedules and webhooks of an owner
+      description: This is what a revocation would end, or has stopped. Needs `admin`.
+      parameters:
+        - $ref: "#/components/parameters/owner-path"
+      responses:
+        "200":
+          description: Its work.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/OwnedWork"
+        default:
+          $ref: "#/components/responses/Problem"
+  /v1/owners/{owner}/transfer:
+    post:
+      operationId: transferOwnedWork
+      tags:
+        - access
+      summary: Give the schedules and webhooks of an owner to a key
+      description: Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - not-found
+        - invalid-config
+        - too-many-schedules
+        - not-enough-in-sync
+        - disk-full
+      parameters:
+        - $ref: "#/components/parameters/owner-path"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              key: KijqdREQEUr1
+            schema:
+              $ref: "#/components/schemas/WorkTransfer"
+      responses:
+        "200":
+          description: The work that the key has taken over.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/OwnedWork"
         default:
           $ref: "#/components/responses/Problem"
   /openapi.json:

@@ -107,6 +107,7 @@ function measureMemory(): void {
     fingerprint: '',
     group: 'bench',
     caller: 0,
+    owner: '{}',
     recurrence: undefined,
     record,
   } as const

@@ -12,6 +12,7 @@ export const PURPOSES = {
   read: 'Read from',
   work: 'Work on',
   manage: 'Manage',
+  transact: 'Use transactional id',
   observe: 'Watch the cluster',
   operate: 'Operate the cluster',
   admin: 'Do everything',
@@ -69,6 +70,7 @@ export const isKeyPattern = (text: string): boolean => GRANT.test(`read:t/${text
 
 const TOPIC_EFFECTS: Partial<Record<Purpose, string>> = {
   work: 'Reads the topic as a worker or consumer of that group.',
+  transact: 'Uses this id with a Kafka producer, and takes it over from other keys.',
   manage: 'Creates, changes, trims and deletes the topic and its groups.',
 }
 
@@ -78,7 +80,10 @@ export function effectOf(
   existing: readonly string[] | undefined,
 ): string {
   const effect = takesKeys(purpose) ? keysEffect(keys) : (TOPIC_EFFECTS[purpose] ?? '')
-  return CLUSTER_WIDE[purpose] ?? `${effect} ${coverageOf(topics, existing)}`.trim()
+  return (
+    CLUSTER_WIDE[purpose] ??
+    `${effect} ${coverageOf(topics, purpose === 'transact' ? undefined : existing)}`.trim()
+  )
 }
 
 function keysEffect(keys: KeyPattern): string {
@@ -106,6 +111,7 @@ const GRANT_WORDS: Readonly<Record<string, string>> = {
   read: 'read',
   manage: 'manage',
   join: 'work in group',
+  transact: 'use transactional id',
   observe: 'watch the cluster',
   operate: 'operate the cluster',
   admin: 'do everything',

@@ -680,6 +680,27 @@ func (e LeadershipReason) Valid() bool {
 	}
 }
 
+// Defines values for OpenTransactionState.
+const (
+	Aborting   OpenTransactionState = "aborting"
+	Committing OpenTransactionState = "committing"
+	Open       OpenTransactionState = "open"
+)
+
+// Valid indicates whether the value is a known member of the OpenTransactionState enum.
+func (e OpenTransactionState) Valid() bool {
+	switch e {
+	case Aborting:
+		return true
+	case Committing:
+		return true
+	case Open:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for OperationKind.
 const (
 	DrainBroker     OperationKind = "drain-broker"
@@ -2344,6 +2365,9 @@ type ChangedIssuer struct {
 	// Ca The certificate of a private CA for fetching the keys, in PEM.
 	Ca *string `json:"ca,omitempty"`
 
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	Ended *OwnedWork `json:"ended,omitempty"`
+
 	// IssuedAfter Credentials that were issued earlier are rejected.
 	IssuedAfter *time.Time `json:"issuedAfter,omitempty"`
 
@@ -2379,6 +2403,9 @@ type ChangedKey struct {
 
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
@@ -2476,6 +2503,9 @@ type CreatedKey struct {
 
 	// CreatedAt When the key was created.
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// Ended When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+	Ended *OwnedWork `json:"ended,omitempty"`
 
 	// ExpiresAt When the key expires.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
@@ -3552,6 +3582,41 @@ type Offsets struct {
 	Topic string `json:"topic"`
 }
 
+// OpenTransaction defines model for OpenTransaction.
+type OpenTransaction struct {
+	// Name Names one transaction, and never a later one.
+	Name string `json:"name"`
+
+	// Owner The caller that began it. Omitted if a broker did, to append scheduled records.
+	Owner *string `json:"owner,omitempty"`
+
+	// Partitions Those that it writes to, of the topics that the caller may see.
+	Partitions []TransactionPartition `json:"partitions"`
+
+	// StartedAt When it began.
+	StartedAt time.Time `json:"startedAt"`
+
+	// State After `open`, it is decided, and waits until all its partitions know that.
+	State OpenTransactionState `json:"state"`
+
+	// TimeoutMs It is aborted when it has been open for this long.
+	TimeoutMs int64 `json:"timeoutMs"`
+
+	// TransactionalId The `transactional.id` of its Kafka producer.
+	TransactionalId *string `json:"transactionalId,omitempty"`
+}
+
+// OpenTransactionState After `open`, it is decided, and waits until all its partitions know that.
+type OpenTransactionState string
+
+// OpenTransactionList defines model for OpenTransactionList.
+type OpenTransactionList struct {
+	Items []OpenTransaction `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
 // Operation defines model for Operation.
 type Operation struct {
 	// Broker The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
@@ -3608,6 +3673,35 @@ type OperationState string
 type OperationList struct {
 	// Items Newest first.
 	Items []Operation `json:"items"`
+}
+
+// OwnedSchedules defines model for OwnedSchedules.
+type OwnedSchedules struct {
+	// Count The number of schedules.
+	Count int64 `json:"count"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
+// OwnedWebhook defines model for OwnedWebhook.
+type OwnedWebhook struct {
+	// Name The name of the webhook.
+	Name string `json:"name"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
+// OwnedWork When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data.
+type OwnedWork struct {
+	// Incomplete True if a shard did not respond, so there may be more.
+	Incomplete *bool            `json:"incomplete,omitempty"`
+	Schedules  []OwnedSchedules `json:"schedules"`
+
+	// Transactions The number of open transactions.
+	Transactions int64          `json:"transactions"`
+	Webhooks     []OwnedWebhook `json:"webhooks"`
 }
 
 // Page defines model for Page.
@@ -4127,8 +4221,14 @@ type Schedule struct {
 	// Name The name of a schedule.
 	Name string `json:"name"`
 
+	// Owner The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+	Owner string `json:"owner"`
+
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
+
+	// Problem Present while it is stopped, because its owner has lost a right. It keeps its record.
+	Problem *string `json:"problem,omitempty"`
 
 	// Text Instead of `value`: a string.
 	Text *string `json:"text,omitempty"`
@@ -4731,6 +4831,15 @@ type Transaction struct {
 	Settle  *[]TransactionSettlement `json:"settle,omitempty"`
 }
 
+// TransactionPartition defines model for TransactionPartition.
+type TransactionPartition struct {
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
 // TransactionRecord A RecordInput with its topic, and without a condition.
 type TransactionRecord struct {
 	// Base64 Instead of `value`: any bytes, in base64.
@@ -4933,7 +5042,7 @@ type Webhook struct {
 	// Name The name of a webhook.
 	Name string `json:"name"`
 
-	// Owner The principal that has last put it.
+	// Owner The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
 	Owner string `json:"owner"`
 
 	// Parked Records that have used up their attempts, or that were parked on purpose.
@@ -5007,6 +5116,12 @@ type WebhookTest struct {
 
 	// Status The status of the response. Omitted if there was none.
 	Status *int64 `json:"status,omitempty"`
+}
+
+// WorkTransfer defines model for WorkTransfer.
+type WorkTransfer struct {
+	// Key The id of the key that becomes the owner.
+	Key string `json:"key"`
 }
 
 // AcksQuery `all` waits for every in-sync replica, in addition to a majority.
@@ -5089,6 +5204,9 @@ type OperationPath = string
 
 // OrderQuery `newest` reads backwards: it returns the records before `from`, whose default becomes `latest`. Repeat it with each cursor.
 type OrderQuery string
+
+// OwnerPath `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist.
+type OwnerPath = string
 
 // PageTokenQuery The `nextPageToken` of the previous page.
 type PageTokenQuery = string
@@ -6059,6 +6177,18 @@ type ListTopicWebhooksParams struct {
 	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
+// ListTransactionsParams defines parameters for ListTransactions.
+type ListTransactionsParams struct {
+	// Limit The maximum number of items.
+	Limit *LimitQuery `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *PageTokenQuery `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Topic List only those that write to this topic.
+	Topic *string `form:"topic,omitempty" json:"topic,omitempty"`
+}
+
 // RunTransactionParams defines parameters for RunTransaction.
 type RunTransactionParams struct {
 	// IdempotencyKey Makes retries of this request by this caller safe for 10 minutes.
@@ -6091,6 +6221,9 @@ type CreateKeyJSONRequestBody = KeySpec
 
 // AlterKeyApplicationMergePatchPlusJSONRequestBody defines body for AlterKey for application/merge-patch+json ContentType.
 type AlterKeyApplicationMergePatchPlusJSONRequestBody = KeyChange
+
+// TransferOwnedWorkJSONRequestBody defines body for TransferOwnedWork for application/json ContentType.
+type TransferOwnedWorkJSONRequestBody = WorkTransfer
 
 // CreateTicketJSONRequestBody defines body for CreateTicket for application/json ContentType.
 type CreateTicketJSONRequestBody = TicketSpec
@@ -6645,7 +6778,7 @@ type ClientInterface interface {
 
 	// DeleteIssuer Stop accepting the credentials of an issuer
 	//
-	// Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+	// Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
 	DeleteIssuer(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6684,7 +6817,7 @@ type ClientInterface interface {
 
 	// CreateKeyWithBody Create a key
 	//
-	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -6693,7 +6826,7 @@ type ClientInterface interface {
 
 	// CreateKey Create a key
 	//
-	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -6702,7 +6835,7 @@ type ClientInterface interface {
 
 	// RevokeKey Revoke a key and its tokens
 	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 	//
 	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
 	RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6766,6 +6899,31 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetOwnedWork Show the transactions, schedules and webhooks of an owner
+	//
+	// This is what a revocation would end, or has stopped. Needs `admin`.
+	//
+	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
+	GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// TransferOwnedWorkWithBody Give the schedules and webhooks of an owner to a key
+	//
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+	TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// TransferOwnedWork Give the schedules and webhooks of an owner to a key
+	//
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+	TransferOwnedWork(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetRates Show the records stored per second in the last minutes
 	//
@@ -7431,6 +7589,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
 	TestWebhook(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListTransactions List the transactions that have not ended
+	//
+	// They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+	//
+	// Corresponds with GET /v1/transactions (the `ListTransactions` operationId).
+	ListTransactions(ctx context.Context, params *ListTransactionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RunTransactionWithBody Append to several topics and acknowledge their input, all or nothing
 	//
 	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
@@ -7448,6 +7613,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 	RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AbortTransaction Abort an open transaction
+	//
+	// No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+	//
+	// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
+	AbortTransaction(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListWebhooks List the webhooks of all topics
 	//
@@ -7944,7 +8116,7 @@ func (c *Client) ListIssuers(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // DeleteIssuer Stop accepting the credentials of an issuer
 //
-// Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+// Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
 //
 // Corresponds with DELETE /v1/issuers/{issuer} (the `DeleteIssuer` operationId).
 func (c *Client) DeleteIssuer(ctx context.Context, issuer IssuerPath, params *DeleteIssuerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8033,7 +8205,7 @@ func (c *Client) ListKeys(ctx context.Context, params *ListKeysParams, reqEditor
 
 // CreateKeyWithBody Create a key
 //
-// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8052,7 +8224,7 @@ func (c *Client) CreateKeyWithBody(ctx context.Context, contentType string, body
 
 // CreateKey Create a key
 //
-// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8071,7 +8243,7 @@ func (c *Client) CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, r
 
 // RevokeKey Revoke a key and its tokens
 //
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 //
 // Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
 func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8216,6 +8388,61 @@ func (c *Client) GetOperation(ctx context.Context, operation OperationPath, reqE
 // Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 func (c *Client) CancelOperation(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCancelOperationRequest(c.Server, operation)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetOwnedWork Show the transactions, schedules and webhooks of an owner
+//
+// This is what a revocation would end, or has stopped. Needs `admin`.
+//
+// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
+func (c *Client) GetOwnedWork(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetOwnedWorkRequest(c.Server, owner)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// TransferOwnedWorkWithBody Give the schedules and webhooks of an owner to a key
+//
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+func (c *Client) TransferOwnedWorkWithBody(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewTransferOwnedWorkRequestWithBody(c.Server, owner, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// TransferOwnedWork Give the schedules and webhooks of an owner to a key
+//
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+func (c *Client) TransferOwnedWork(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewTransferOwnedWorkRequest(c.Server, owner, body)
 	if err != nil {
 		return nil, err
 	}
@@ -9710,6 +9937,23 @@ func (c *Client) TestWebhook(ctx context.Context, topic TopicPath, webhook Webho
 	return c.Client.Do(req)
 }
 
+// ListTransactions List the transactions that have not ended
+//
+// They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+//
+// Corresponds with GET /v1/transactions (the `ListTransactions` operationId).
+func (c *Client) ListTransactions(ctx context.Context, params *ListTransactionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListTransactionsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // RunTransactionWithBody Append to several topics and acknowledge their input, all or nothing
 //
 // Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
@@ -9738,6 +9982,23 @@ func (c *Client) RunTransactionWithBody(ctx context.Context, params *RunTransact
 // Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 func (c *Client) RunTransaction(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRunTransactionRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AbortTransaction Abort an open transaction
+//
+// No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+//
+// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
+func (c *Client) AbortTransaction(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAbortTransactionRequest(c.Server, transaction)
 	if err != nil {
 		return nil, err
 	}
@@ -11267,6 +11528,87 @@ func NewCancelOperationRequest(server string, operation OperationPath) (*http.Re
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewGetOwnedWorkRequest constructs an http.Request for the GetOwnedWork method
+func NewGetOwnedWorkRequest(server string, owner OwnerPath) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "owner", owner, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/owners/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewTransferOwnedWorkRequest calls the generic TransferOwnedWork builder with application/json body
+func NewTransferOwnedWorkRequest(server string, owner OwnerPath, body TransferOwnedWorkJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewTransferOwnedWorkRequestWithBody(server, owner, "application/json", bodyReader)
+}
+
+// NewTransferOwnedWorkRequestWithBody constructs an http.Request for the TransferOwnedWork method, with any body, and a specified content type
+func NewTransferOwnedWorkRequestWithBody(server string, owner OwnerPath, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "owner", owner, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/owners/%s/transfer", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -16712,6 +17054,84 @@ func NewTestWebhookRequest(server string, topic TopicPath, webhook WebhookPath) 
 	return req, nil
 }
 
+// NewListTransactionsRequest constructs an http.Request for the ListTransactions method
+func NewListTransactionsRequest(server string, params *ListTransactionsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/transactions")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Topic != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "topic", *params.Topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewRunTransactionRequest calls the generic RunTransaction builder with application/json body
 func NewRunTransactionRequest(server string, params *RunTransactionParams, body RunTransactionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -16762,6 +17182,40 @@ func NewRunTransactionRequestWithBody(server string, params *RunTransactionParam
 			req.Header.Set("idempotency-key", headerParam0)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewAbortTransactionRequest constructs an http.Request for the AbortTransaction method
+func NewAbortTransactionRequest(server string, transaction string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "transaction", transaction, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/transactions/%s/abort", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -17176,7 +17630,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteIssuerWithResponse Stop accepting the credentials of an issuer
 	//
-	// Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+	// Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -17221,7 +17675,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateKeyWithBodyWithResponse Create a key
 	//
-	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17230,7 +17684,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateKeyWithResponse Create a key
 	//
-	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -17239,7 +17693,7 @@ type ClientWithResponsesInterface interface {
 
 	// RevokeKeyWithResponse Revoke a key and its tokens
 	//
-	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -17317,6 +17771,33 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperationWithResponse(ctx context.Context, operation OperationPath, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
+
+	// GetOwnedWorkWithResponse Show the transactions, schedules and webhooks of an owner
+	//
+	// This is what a revocation would end, or has stopped. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
+	GetOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*GetOwnedWorkResponse, error)
+
+	// TransferOwnedWorkWithBodyWithResponse Give the schedules and webhooks of an owner to a key
+	//
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+	TransferOwnedWorkWithBodyWithResponse(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error)
+
+	// TransferOwnedWorkWithResponse Give the schedules and webhooks of an owner to a key
+	//
+	// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+	TransferOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error)
 
 	// GetRatesWithResponse Show the records stored per second in the last minutes
 	//
@@ -18056,6 +18537,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/webhooks/{webhook}/test (the `TestWebhook` operationId).
 	TestWebhookWithResponse(ctx context.Context, topic TopicPath, webhook WebhookPath, reqEditors ...RequestEditorFn) (*TestWebhookResponse, error)
 
+	// ListTransactionsWithResponse List the transactions that have not ended
+	//
+	// They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/transactions (the `ListTransactions` operationId).
+	ListTransactionsWithResponse(ctx context.Context, params *ListTransactionsParams, reqEditors ...RequestEditorFn) (*ListTransactionsResponse, error)
+
 	// RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
 	//
 	// Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
@@ -18073,6 +18563,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/transactions (the `RunTransaction` operationId).
 	RunTransactionWithResponse(ctx context.Context, params *RunTransactionParams, body RunTransactionJSONRequestBody, reqEditors ...RequestEditorFn) (*RunTransactionResponse, error)
+
+	// AbortTransactionWithResponse Abort an open transaction
+	//
+	// No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
+	AbortTransactionWithResponse(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*AbortTransactionResponse, error)
 
 	// ListWebhooksWithResponse List the webhooks of all topics
 	//
@@ -19970,6 +20469,102 @@ func (r CancelOperationResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CancelOperationResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetOwnedWorkResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *OwnedWork
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetOwnedWorkResponse) GetJSON200() *OwnedWork {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetOwnedWorkResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetOwnedWorkResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetOwnedWorkResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetOwnedWorkResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetOwnedWorkResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type TransferOwnedWorkResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *OwnedWork
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r TransferOwnedWorkResponse) GetJSON200() *OwnedWork {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r TransferOwnedWorkResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r TransferOwnedWorkResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r TransferOwnedWorkResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r TransferOwnedWorkResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r TransferOwnedWorkResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -23284,6 +23879,54 @@ func (r TestWebhookResponse) ContentType() string {
 	return ""
 }
 
+type ListTransactionsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *OpenTransactionList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListTransactionsResponse) GetJSON200() *OpenTransactionList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListTransactionsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListTransactionsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListTransactionsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListTransactionsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListTransactionsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // RunTransactionResponse200Headers the declared response headers of an HTTP 200 response for RunTransaction
 type RunTransactionResponse200Headers struct {
 	IdempotencyReplayed *string
@@ -23333,6 +23976,54 @@ func (r RunTransactionResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RunTransactionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type AbortTransactionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *OpenTransaction
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AbortTransactionResponse) GetJSON200() *OpenTransaction {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AbortTransactionResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AbortTransactionResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AbortTransactionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AbortTransactionResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AbortTransactionResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -23911,7 +24602,7 @@ func (c *ClientWithResponses) ListIssuersWithResponse(ctx context.Context, reqEd
 
 // DeleteIssuerWithResponse Stop accepting the credentials of an issuer
 //
-// Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+// Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -23986,7 +24677,7 @@ func (c *ClientWithResponses) ListKeysWithResponse(ctx context.Context, params *
 
 // CreateKeyWithBodyWithResponse Create a key
 //
-// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -24001,7 +24692,7 @@ func (c *ClientWithResponses) CreateKeyWithBodyWithResponse(ctx context.Context,
 
 // CreateKeyWithResponse Create a key
 //
-// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+// Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -24016,7 +24707,7 @@ func (c *ClientWithResponses) CreateKeyWithResponse(ctx context.Context, body Cr
 
 // RevokeKeyWithResponse Revoke a key and its tokens
 //
-// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -24147,6 +24838,51 @@ func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, o
 		return nil, err
 	}
 	return ParseCancelOperationResponse(rsp)
+}
+
+// GetOwnedWorkWithResponse Show the transactions, schedules and webhooks of an owner
+//
+// This is what a revocation would end, or has stopped. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/owners/{owner} (the `GetOwnedWork` operationId).
+func (c *ClientWithResponses) GetOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, reqEditors ...RequestEditorFn) (*GetOwnedWorkResponse, error) {
+	rsp, err := c.GetOwnedWork(ctx, owner, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetOwnedWorkResponse(rsp)
+}
+
+// TransferOwnedWorkWithBodyWithResponse Give the schedules and webhooks of an owner to a key
+//
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+func (c *ClientWithResponses) TransferOwnedWorkWithBodyWithResponse(ctx context.Context, owner OwnerPath, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error) {
+	rsp, err := c.TransferOwnedWorkWithBody(ctx, owner, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseTransferOwnedWorkResponse(rsp)
+}
+
+// TransferOwnedWorkWithResponse Give the schedules and webhooks of an owner to a key
+//
+// Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/owners/{owner}/transfer (the `TransferOwnedWork` operationId).
+func (c *ClientWithResponses) TransferOwnedWorkWithResponse(ctx context.Context, owner OwnerPath, body TransferOwnedWorkJSONRequestBody, reqEditors ...RequestEditorFn) (*TransferOwnedWorkResponse, error) {
+	rsp, err := c.TransferOwnedWork(ctx, owner, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseTransferOwnedWorkResponse(rsp)
 }
 
 // GetRatesWithResponse Show the records stored per second in the last minutes
@@ -25379,6 +26115,21 @@ func (c *ClientWithResponses) TestWebhookWithResponse(ctx context.Context, topic
 	return ParseTestWebhookResponse(rsp)
 }
 
+// ListTransactionsWithResponse List the transactions that have not ended
+//
+// They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/transactions (the `ListTransactions` operationId).
+func (c *ClientWithResponses) ListTransactionsWithResponse(ctx context.Context, params *ListTransactionsParams, reqEditors ...RequestEditorFn) (*ListTransactionsResponse, error) {
+	rsp, err := c.ListTransactions(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListTransactionsResponse(rsp)
+}
+
 // RunTransactionWithBodyWithResponse Append to several topics and acknowledge their input, all or nothing
 //
 // Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
@@ -25407,6 +26158,21 @@ func (c *ClientWithResponses) RunTransactionWithResponse(ctx context.Context, pa
 		return nil, err
 	}
 	return ParseRunTransactionResponse(rsp)
+}
+
+// AbortTransactionWithResponse Abort an open transaction
+//
+// No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/transactions/{transaction}/abort (the `AbortTransaction` operationId).
+func (c *ClientWithResponses) AbortTransactionWithResponse(ctx context.Context, transaction string, reqEditors ...RequestEditorFn) (*AbortTransactionResponse, error) {
+	rsp, err := c.AbortTransaction(ctx, transaction, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAbortTransactionResponse(rsp)
 }
 
 // ListWebhooksWithResponse List the webhooks of all topics
@@ -26861,6 +27627,72 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Operation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetOwnedWorkResponse parses an HTTP response from a GetOwnedWorkWithResponse call
+func ParseGetOwnedWorkResponse(rsp *http.Response) (*GetOwnedWorkResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetOwnedWorkResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest OwnedWork
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseTransferOwnedWorkResponse parses an HTTP response from a TransferOwnedWorkWithResponse call
+func ParseTransferOwnedWorkResponse(rsp *http.Response) (*TransferOwnedWorkResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &TransferOwnedWorkResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest OwnedWork
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -29835,6 +30667,39 @@ func ParseTestWebhookResponse(rsp *http.Response) (*TestWebhookResponse, error) 
 	return response, nil
 }
 
+// ParseListTransactionsResponse parses an HTTP response from a ListTransactionsWithResponse call
+func ParseListTransactionsResponse(rsp *http.Response) (*ListTransactionsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListTransactionsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest OpenTransactionList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseRunTransactionResponse parses an HTTP response from a RunTransactionWithResponse call
 func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -29876,6 +30741,39 @@ func ParseRunTransactionResponse(rsp *http.Response) (*RunTransactionResponse, e
 			headers.IdempotencyReplayed = &value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAbortTransactionResponse parses an HTTP response from a AbortTransactionWithResponse call
+func ParseAbortTransactionResponse(rsp *http.Response) (*AbortTransactionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AbortTransactionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest OpenTransaction
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -11,7 +11,7 @@ import {
 import type { Caller } from './caller.ts'
 import { checkDistinct } from './groups/deliveries.ts'
 import { consumeNeed, findGroupRef, type GroupAddress } from './groups/lookup.ts'
-import { ownerOf } from './produce/key-producers.ts'
+import { idempotencyScope } from './produce/key-producers.ts'
 import { checkRecord, planAppend, type AppendPlan, type PlacedDraft } from './produce/plan.ts'
 import { appendParts, type GrowingWrite, type RecordReceipt } from './produce/write.ts'
 import { findOrCreateTopic } from './topics.ts'
@@ -101,9 +101,10 @@ async function run(caller: Caller, request: TransactionRequest) {
     .begin({
       idempotency: idempotency && {
         ...idempotency,
-        key: JSON.stringify([...ownerOf(caller.principal), idempotency.key]),
+        key: JSON.stringify([...idempotencyScope(caller.principal), idempotency.key]),
       },
       participants: prepared.participants,
+      owner: caller.ports.access.ownerOf(caller.principal),
       holder: caller.meter.holder,
     })
     .catch(throwAborted)

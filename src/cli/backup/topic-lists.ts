@@ -89,22 +89,26 @@ async function restoreSchedules(
 ): Promise<number> {
   let [count, dueCount] = [0, 0]
   for await (const schedules of pagesOf<Schemas['Schedule']>(job.store, saved.lists.schedules))
-    await sideBySide(schedules, SCHEDULE_REQUESTS_MAX, async ({ name, ...body }) => {
-      const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${JSON.stringify(body)}`) }
-      const putting = job.cluster.api
-        .PUT('/v1/topics/{topic}/schedules/{schedule}', {
-          params: { path: { topic, schedule: name }, header },
-          body,
-        })
-        .catch((error: unknown) => {
-          throw withHint(error, {
-            forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
+    await sideBySide(
+      schedules,
+      SCHEDULE_REQUESTS_MAX,
+      async ({ name, owner: _owner, problem: _problem, ...body }) => {
+        const header = { 'idempotency-key': sha256Of(`${origin} ${name} ${JSON.stringify(body)}`) }
+        const putting = job.cluster.api
+          .PUT('/v1/topics/{topic}/schedules/{schedule}', {
+            params: { path: { topic, schedule: name }, header },
+            body,
           })
-        })
-      if (!(await unlessRefused(job, `The schedule ${name} of ${topic}`, putting))) return
-      count++
-      if (Date.parse(body.at) <= Date.now()) dueCount++
-    })
+          .catch((error: unknown) => {
+            throw withHint(error, {
+              forbidden: `Its schedules need the grant produce:${topic}. Use another key, or add --no-schedules.`,
+            })
+          })
+        if (!(await unlessRefused(job, `The schedule ${name} of ${topic}`, putting))) return
+        count++
+        if (Date.parse(body.at) <= Date.now()) dueCount++
+      },
+    )
   if (dueCount > 0)
     job.reporter.warn(
       `${countText(dueCount, 'schedule')} of ${topic} came due since the backup, and will fire now.`,

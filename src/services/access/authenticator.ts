@@ -4,8 +4,9 @@ import { loginClaims, tokenClaims, type TokenSpec } from './derived-claims.ts'
 import { intersect, type Grant } from './grants.ts'
 import type { Issuer, Jwts } from './issuers.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
+import type { Owner, OwnerRights } from './owner.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
-import { principalOf } from './rules.ts'
+import { principalOf, rightsUnder } from './rules.ts'
 import { isScramProven, type ScramProof } from './scram.ts'
 import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
 import {
@@ -136,6 +137,26 @@ export class Authenticator {
       identity,
       grants: identity.grants === undefined ? key.grants : intersect(identity.grants, key.grants),
       expiresAtMs: Math.min(expiresAtMs, key.expiresAtMs ?? Infinity),
+    }
+  }
+
+  /** See `Owners.rightsOf`. */
+  rightsOf({ id, group, subject = '', matched, names = [], issuedAtMs }: Owner): OwnerRights | string {
+    if (id === CLUSTER_SECRET) return { grants: ADMIN, limits: {} }
+    if (id === ANONYMOUS) return this.#anonymous(false)
+    const name = group.slice(group.indexOf(':') + 1)
+    try {
+      if (matched === undefined) return this.#ofKey(this.#existingKey(name))
+      const issuer = this.#options
+        .credentials()
+        .issuers()
+        .find((each) => each.name === name)
+      if (issuer === undefined || !id.startsWith(`${issuer.kind}:`))
+        return `The issuer '${name}' was removed.`
+      return rightsUnder(issuer, { subject, claims: {}, matched, issuedAtMs, expiresAtMs: Infinity }, names)
+    } catch (error) {
+      if (error instanceof SynodError) return error.message
+      throw error
     }
   }
 

@@ -7,8 +7,8 @@ import {
   type KeyPattern,
 } from './key-patterns.ts'
 
-/** These rights apply to the names that a pattern covers: `join` to consumer groups, the others to topics. */
-export const NAMED_RIGHTS = ['read', 'produce', 'manage', 'join'] as const
+/** These rights apply to the names that a pattern covers: `join` to consumer groups, `transact` to transactional ids, the others to topics. */
+export const NAMED_RIGHTS = ['read', 'produce', 'manage', 'join', 'transact'] as const
 /** These rights apply to the whole cluster. Each includes the ones before it, and `admin` includes all rights. */
 export const CLUSTER_RIGHTS = ['observe', 'operate', 'admin'] as const
 
@@ -31,11 +31,11 @@ const NAME_PATTERN = '(?:[\\w.-]{1,249}\\*?|\\*)'
 /** The source of a regular expression for a key grant up to its key. */
 export const KEY_GRANT_START = `(?:read|produce):${NAME_PATTERN}/`
 export const GRANT = new RegExp(
-  `^(?:observe|operate|admin|(?:read|produce|manage):${NAME_PATTERN}|join:(?:${ENCODED_BYTE}{1,255}\\*?|\\*)|` +
+  `^(?:observe|operate|admin|(?:read|produce|manage):${NAME_PATTERN}|(?:join|transact):(?:${ENCODED_BYTE}{1,255}\\*?|\\*)|` +
     `${KEY_GRANT_START}${ENCODED_BYTE}{1,${KEY_PATTERN_BYTES_MAX}}\\*?)$`,
 )
 export const GRANT_HINT =
-  'A grant is admin, operate, observe, or one of read, produce, manage and join with a name or a prefix, ' +
+  'A grant is admin, operate, observe, or one of read, produce, manage, join and transact with a name or a prefix, ' +
   'such as read:orders or produce:orders-*. For some record keys only, write read:orders/ada or produce:orders/eu.*, ' +
   'with every byte of the key, as of a group’s name, as %XX in capitals, except letters, digits and ._~-, which stay as they are.'
 

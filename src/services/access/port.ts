@@ -3,6 +3,7 @@ import type { PresentedCredentials } from './authenticator.ts'
 import type { TokenSpec } from './derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from './issuers.ts'
 import type { Key, KeyChange, KeySpec } from './keys.ts'
+import type { Owner, Owners } from './owner.ts'
 import type { Author, Identity, Principal } from './principal.ts'
 import type { SignedToken } from './tokens.ts'
 
@@ -20,7 +21,7 @@ export type ChangeListener = (hasNewSecrets?: boolean) => Promise<void> | undefi
  * Access control, as the gateway sees it. Besides the listed errors, each change can fail with 'forbidden',
  * 'unauthenticated', 'upgrade-unfinished', 'no-leader', 'no-quorum' or 'outcome-unknown'.
  */
-export interface Access {
+export interface Access extends Owners {
   /**
    * Returns a promise only if it has to wait, which is never the case for a key at a running broker.
    * Errors: 'unauthenticated', 'token-expired', 'overloaded', 'issuer-unavailable', and 'no-leader' while the broker starts.
@@ -39,6 +40,9 @@ export interface Access {
   createLogin(principal: Principal): SignedToken
   /** `origin` is the page that may use the ticket. `identify` redeems it. */
   createTicket(principal: Principal, origin: string | undefined): string
+
+  /** The owner of the transactions, schedules and webhooks that this caller creates. Errors: 'invalid-config'. */
+  ownerOf(principal: Principal): Owner
 
   /** What counts against the principal's limit `partitions`. */
   partitionsCreatedBy(principal: Principal): number

@@ -28,7 +28,8 @@ export const REQUIREMENTS = {
     ['read', 'manage'],
   ],
   'send-out': [['read', 'manage']],
-  'see-transaction': [['join'], ['observe']],
+  transact: [['transact']],
+  'see-transaction': [['transact'], ['observe']],
   observe: [['observe']],
   operate: [['operate']],
   admin: [['admin']],
@@ -44,6 +45,7 @@ export function acceptsKeyGrants(requirement: string): requirement is 'read-keys
 /** The names that a request refers to. They need not exist, and they are not validated yet. */
 export interface Target {
   readonly topic?: string | undefined
+  /** A consumer group, or a transactional id. */
   readonly group?: string | undefined
   /** If the requirement accepts key grants: the record keys that they must include. Without it, any key will do. */
   readonly keys?: readonly KeyPattern[] | undefined
@@ -56,6 +58,15 @@ export function permits(grants: readonly Grant[], requirement: Requirement, targ
   if (!acceptsKeyGrants(requirement)) return false
   const own = grantedKeys(grants, REQUIREMENTS[requirement][0][0], target.topic ?? '')
   return own.length > 0 && firstBeyond(own, target) === undefined
+}
+
+/**
+ * Whether the grants allow a transactional id that is free, or the caller's own. A producer needs no `transact` for a name that it
+ * could also give to a group. That keeps tenants apart, and suits Kafka Streams, whose ids begin with the name of its group.
+ */
+export function mayUseTransactionalId(grants: readonly Grant[], id: string): boolean {
+  const isProducer = grants.some((grant) => grant.startsWith('produce:'))
+  return permits(grants, 'transact', { group: id }) || (isProducer && permits(grants, 'join', { group: id }))
 }
 
 function firstBeyond(own: readonly KeyPattern[], { keys = [] }: Target): KeyPattern | undefined {
@@ -146,19 +157,24 @@ function rulesHint(principal: Principal): string | undefined {
 
 /** The name in the target that a named right applies to. */
 export function nameFor(right: Right, { topic, group }: Target): string | undefined {
-  return right === 'join' ? group : topic
+  return isForAnyText(right) ? group : topic
+}
+
+/** Kafka's clients choose these names freely, so grants percent-encode them. */
+function isForAnyText(right: Right): boolean {
+  return right === 'join' || right === 'transact'
 }
 
 /** That name as a grant spells it. */
 function spelled(right: Right, target: Target): string | undefined {
   const name = nameFor(right, target)
-  return right === 'join' && name !== undefined && /[^\w.-]/.test(name) ? patternOfKey(name) : name
+  return isForAnyText(right) && name !== undefined && /[^\w.-]/.test(name) ? patternOfKey(name) : name
 }
 
 function grantOf(right: Right, target: Target): Grant {
   if (!isNamedRight(right)) return right
   const grant = `${right}:${spelled(right, target)}`
-  if (right === 'join' && target.group !== undefined && GRANT.test(grant)) return grant
+  if (isForAnyText(right) && target.group !== undefined && GRANT.test(grant)) return grant
   // The name comes from the request, and the grant goes into a header.
   return `${right}:${(nameFor(right, target) ?? '').slice(0, 249).replaceAll(/[^\w.-]/g, '?')}`
 }

@@ -12,7 +12,7 @@ import type { Limits, Principal } from './principal.ts'
  * the topics of `anna`, and a subject could name any topic by itself. In a key, it may be anywhere but right before `*`.
  */
 export const RULE_GRANT = new RegExp(
-  `${GRANT.source}|^(?:read|produce|manage|join):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$|` +
+  `${GRANT.source}|^(?:read|produce|manage|join|transact):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$|` +
     `^${KEY_GRANT_START}${ENCODED_BYTE}{0,60}\\{sub\\}(?:${ENCODED_BYTE}{1,60}\\*?)?$`,
 )
 export const PLACEHOLDER = '{sub}'
@@ -23,18 +23,37 @@ const SUBJECT_IN_NAME = /^[\w-]{1,64}$/
  * Applies an issuer's rules to a caller. All matching rules add their grants. Each limit is the highest that a matching
  * rule sets, so a rule that says nothing about a limit does not lift it. Errors: 'unauthenticated'.
  */
-export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): Principal {
-  rejectRevoked(identity, issuer)
-  const { kind, subject, expiresAtMs } = identity
+export function rightsUnder(
+  issuer: Issuer,
+  statement: Statement,
+  names: readonly string[],
+): Pick<Principal, 'grants' | 'limits'> {
+  rejectRevoked(issuer, statement, names)
   const grants = new Set<Grant>()
   const limits: Record<string, number> = {}
   for (const rule of issuer.rules) {
-    const values = matchingValues(rule, identity)
+    const values = matchingValues(rule, statement)
     if (values.length === 0) continue
-    for (const grant of grantsOf(rule, values, subject)) grants.add(grant)
+    for (const grant of grantsOf(rule, values, statement.subject)) grants.add(grant)
     for (const [name, limit] of Object.entries(rule.limits ?? {}) as [keyof Limits, number][])
       limits[name] = Math.max(limits[name] ?? 0, limit)
   }
+  return { grants: [...grants], limits }
+}
+
+/** The names by which a caller can be blocked. Rules can match any name of a certificate, so all of them count. */
+export function namesOf({ kind, subject, claims }: JwtIdentity | CertificateIdentity): string[] {
+  return kind === 'jwt'
+    ? [subject]
+    : Object.values(claims)
+        .flat()
+        .filter((name) => typeof name === 'string')
+}
+
+/** Errors: those of `rightsUnder`. */
+export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): Principal {
+  const { kind, subject, expiresAtMs } = identity
+  const { grants, limits } = rightsUnder(issuer, identity, namesOf(identity))
   const name = kind === 'jwt' ? `${issuer.name}/${subject}` : subject
   const narrowed = identity.kind === 'jwt' ? identity.grants : undefined
   const decidedBy = { name: issuer.name, version: issuer.version }
@@ -42,7 +61,7 @@ export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer:
     id: `${kind}:${name}`,
     name,
     identity,
-    grants: narrowed === undefined ? [...grants] : intersect(narrowed, [...grants]),
+    grants: narrowed === undefined ? grants : intersect(narrowed, grants),
     limits,
     expiresAtMs,
     issuer: decidedBy,
@@ -110,16 +129,17 @@ function namedGrants(rule: Rule, values: readonly Scalar[], subject: string): Gr
   return values.map(String).filter((value) => GRANT.test(value) && covers(within, value))
 }
 
-function rejectRevoked(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): void {
-  const { kind, subject, claims, issuedAtMs = -Infinity } = identity
-  // Rules can match any name of a certificate, so any of them can be blocked.
-  const names = kind === 'jwt' ? [subject] : Object.values(claims).flat()
+function rejectRevoked(issuer: Issuer, statement: Statement, names: readonly string[]): void {
+  const { subject, issuedAtMs = -Infinity } = statement
   if (issuer.blocked.some((blocked) => names.includes(blocked)))
     throw new SynodError('unauthenticated', `An administrator has blocked '${subject}'.`, {
       hint: sh`See \`blocked\` in: synod issuer show ${issuer.name}`,
     })
   if (issuer.issuedAfterMs === undefined || issuedAtMs >= issuer.issuedAfterMs) return
-  const [what, time] = [kind === 'jwt' ? 'JWT' : 'certificate', new Date(issuer.issuedAfterMs).toISOString()]
+  const [what, time] = [
+    issuer.kind === 'jwt' ? 'JWT' : 'certificate',
+    new Date(issuer.issuedAfterMs).toISOString(),
+  ]
   throw new SynodError(
     'unauthenticated',
     `The cluster accepts a ${what} only if it was issued after ${time}.`,

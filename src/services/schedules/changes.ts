@@ -107,7 +107,8 @@ export class ScheduleChanges {
         reject(hasCode(error, 'offset-mismatch') ? notLeader(undefined) : error)
       return
     }
-    for (const [{ resolve }, { outcome, dueMs }] of decided) resolve({ outcome, dueMs })
+    for (const [{ resolve }, { outcome, dueMs, hastenedBytes }] of decided)
+      resolve({ outcome, dueMs, hastenedBytes })
     if (writes.length > 0) await this.#shard.follow('leader').catch(ignoreExpected)
   }
 
@@ -174,8 +175,12 @@ export class ScheduleChanges {
 
 export function putRule(request: ScheduleId & PutSchedule, dueMs: number, holder: Holder): ChangeRule {
   const { topic, name, requestId, fingerprint, recurrence } = request
-  // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no subject or address.
-  const owner = { group: holder.group, caller: hash('sha256', holder.caller, 'buffer')[0]! }
+  // An issuer has any number of callers. Hashing them to a byte bounds the accounts of room, and stores no address.
+  const owner = {
+    group: holder.group,
+    caller: hash('sha256', holder.caller, 'buffer')[0]!,
+    owner: JSON.stringify(request.owner),
+  }
   return async (before, shard) => {
     const findEarlier = () => (before?.requestId === requestId ? before : shard.latest(receiptId(request)))
     const earlier = requestId === '' ? undefined : await findEarlier()

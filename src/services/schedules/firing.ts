@@ -13,6 +13,7 @@ import {
   type Transactions,
 } from '../transactions/port/transactions.ts'
 import { nextTurn } from './due-times.ts'
+import type { OwnerChecks } from './owner-checks.ts'
 import type { ShardLog } from './shard-log.ts'
 import {
   endedAs,
@@ -34,6 +35,7 @@ export interface FiringParts {
   readonly group: GroupId
   readonly log: PartitionLog
   readonly transactions: Transactions
+  readonly owners: OwnerChecks
   /** Owns the transactions of this shard, whichever broker leads it. */
   readonly holder: Holder
 }
@@ -66,7 +68,10 @@ export async function fire(parts: FiringParts, request: FiringRequest): Promise<
   requireWritableTopic(topic, true)
   const claim = await parts.shard.claim(topic.partitions[0]!.group, nowMs, countMax)
   try {
-    return await carryOut(parts, request, planOf(request, await pendingAt(parts.shard, [...claim.offsets])))
+    const schedules = await pendingAt(parts.shard, [...claim.offsets])
+    if (schedules.length === 0) throw SCHEDULE_CHANGED
+    const plan = planOf(parts, request, schedules)
+    return plan.due.length === 0 ? [] : await carryOut(parts, request, plan)
   } finally {
     claim.release()
   }
@@ -75,7 +80,6 @@ export async function fire(parts: FiringParts, request: FiringRequest): Promise<
 async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan): Promise<number[]> {
   const { shard, log, transactions, holder } = parts
   const { topic } = request
-  if (plan.due.length === 0) throw SCHEDULE_CHANGED
   const partitions = [...plan.parts.keys()]
   // A transaction holds its room at the coordinator until a dead partition is back, so such attempts must not pile up.
   if (request.isRetry)
@@ -114,7 +118,10 @@ async function carryOut(parts: FiringParts, request: FiringRequest, plan: Plan):
 /** Ends the first schedules of a deleted topic. */
 export function dropSchedules(shard: ShardLog, topic: GroupId): Promise<void> {
   return shard.inTurn(async () => {
-    const schedules = await pendingAt(shard, shard.table.dueOffsets(topic, Infinity, FIRING_COUNT_MAX))
+    const schedules = await pendingAt(
+      shard,
+      shard.table.places(topic, [0, 0], FIRING_COUNT_MAX).map(([, offset]) => offset),
+    )
     if (schedules.length > 0) await shard.write(schedules.map((schedule) => endedAs('cancelled', schedule)))
     await shard.follow('leader')
   })
@@ -128,7 +135,11 @@ async function pendingAt(shard: ShardLog, offsets: readonly number[]) {
   return (await shard.read(offsets, BYTES_MAX)).filter((stored) => stored?.state === 'pending')
 }
 
-function planOf({ topic, nowMs }: FiringRequest, schedules: readonly Versioned<PendingSchedule>[]): Plan {
+function planOf(
+  { shard, owners }: FiringParts,
+  { topic, nowMs }: FiringRequest,
+  schedules: readonly Versioned<PendingSchedule>[],
+): Plan {
   const plan: Plan = { due: [], parts: new Map(), next: [] }
   const turns = new Map<string, number | undefined>()
   // Records without a key stay together, and so in order.
@@ -136,6 +147,7 @@ function planOf({ topic, nowMs }: FiringRequest, schedules: readonly Versioned<P
   for (const schedule of schedules) {
     if (turns.size >= EXPRESSIONS_MAX || plan.parts.size + 1 >= TRANSACTION_LIMITS.singleParticipants) break
     const record = recordIn(schedule)
+    if (!owners.admit(shard.table, topic, schedule, record)) continue
     const partition = partitionOf(topic, record) ?? anyPartition
     if (!plan.parts.has(partition)) plan.parts.set(partition, [])
     plan.parts.get(partition)!.push(record)

@@ -44,6 +44,18 @@ export function scheduleRouter(
         ? { items: [], total: 0 }
         : calls.list(shard, { ...query, topic: idOf(topic), holder })
     },
+    async ownedBy(group, holder) {
+      const parts = await Promise.all(
+        (await shards.find()).map((shard) => calls.ownedBy(shard, { group, holder })),
+      )
+      return parts.flat().sort((a, b) => (a.topic < b.topic ? -1 : 1))
+    },
+    async transfer(group, to, holder) {
+      shards.requireWritable()
+      for (const shard of await shards.find())
+        for (let step = { next: 0, isDone: false }; !step.isDone;)
+          step = await calls.transfer(shard, { group, to, from: step.next, holder })
+    },
     async erase(topic, keys, holder) {
       const all = await shards.find()
       const { clusterId } = node.metadata
@@ -89,6 +101,8 @@ function defineCalls({ router }: Node, leaderOf: (group: GroupId) => ShardLeader
     move: define('move', always('not-idempotent'), (leader) => leader.move.bind(leader)),
     get: define('get', always('read-only'), (leader) => leader.get.bind(leader)),
     list: define('list', always('read-only'), (leader) => leader.list.bind(leader)),
+    ownedBy: define('ownedBy', always('read-only'), (leader) => leader.ownedBy.bind(leader)),
+    transfer: define('transfer', always('idempotent'), (leader) => leader.transfer.bind(leader)),
     erase: define('erase', always('idempotent'), (leader) => leader.erase.bind(leader)),
   }
 }

@@ -1,13 +1,14 @@
 import { hash } from 'node:crypto'
 import type { GroupId } from '../../base/ids.ts'
-import { ownerName, Room, type Owner } from '../transactions/machine/room.ts'
+import { accountName, Room, type Account } from '../transactions/machine/room.ts'
+import { HeldSchedules, type Hold } from './held-schedules.ts'
 import { SCHEDULE_LIMITS, type SchedulePlace } from './port/schedules.ts'
 import { SortedRows } from './sorted-rows.ts'
 import type { PendingSchedule, ScheduleId, StoredSchedule, Versioned } from './stored-schedule.ts'
 
 /** A small schedule still takes memory here, and a recurring one makes the cluster work for ever. */
 const COST = { bytesMin: 1_024, recurringFactor: 16 }
-/** A row has the owner's number and the cost in one number. */
+/** A row has the account's number and the cost in one number. */
 const COST_RANGE = 2 ** 28
 /** While a shard remembers more ends than this, each topic keeps only its latest few. */
 const CROWDED = { endedCount: 300_000, endedPerTopic: 1_000 }
@@ -18,7 +19,11 @@ type EndRow = readonly [forgetAtMs: number, offset: number, hashHigh: number, ha
 
 interface TopicRows {
   readonly byName: SortedRows<NameRow>
+  /** The pending schedules that are not held. */
   readonly byDue: SortedRows<SchedulePlace>
+  readonly held: HeldSchedules
+  /** The pending schedules, by the group of their owner. */
+  readonly counts: Map<string, number>
   readonly ends: SortedRows<EndRow>
 }
 
@@ -26,8 +31,8 @@ interface TopicRows {
 export class ScheduleTable {
   readonly #topics = new Map<GroupId, TopicRows>()
   readonly #room = new Room(SCHEDULE_LIMITS.roomBytes)
-  readonly #owners: Owner[] = []
-  readonly #ownerNumbers = new Map<string, number>()
+  readonly #accounts: Account[] = []
+  readonly #accountNumbers = new Map<string, number>()
   #endedCount = 0
 
   topics(): Iterable<GroupId> {
@@ -35,23 +40,55 @@ export class ScheduleTable {
   }
 
   pendingCount(topic: GroupId): number {
-    return this.#topics.get(topic)?.byDue.size ?? 0
+    const rows = this.#topics.get(topic)
+    return rows === undefined ? 0 : rows.byDue.size + rows.held.size
   }
 
-  /** Infinity if the topic has no pending schedule. */
+  /** `group` is that of an `Owner`. */
+  ownedCount(topic: GroupId, group: string): number {
+    return this.#topics.get(topic)?.counts.get(group) ?? 0
+  }
+
+  /** Infinity if the topic has no pending schedule, or only held ones. */
   nextDueMs(topic: GroupId): number {
     return this.#topics.get(topic)?.byDue.first?.[0] ?? Infinity
   }
 
   /** The pending schedules of a topic, in order. */
   places(topic: GroupId, [dueMs, offset]: SchedulePlace, limit: number): SchedulePlace[] {
-    return this.#topics.get(topic)?.byDue.from(dueMs, offset, limit) ?? []
+    const rows = this.#topics.get(topic)
+    if (rows === undefined) return []
+    const both = [...rows.byDue.from(dueMs, offset, limit), ...rows.held.places([dueMs, offset], limit)]
+    return both.sort((a, b) => a[0] - b[0] || a[1] - b[1]).slice(0, limit)
   }
 
-  /** The offsets of the first schedules that are due by this time. */
+  /** The offsets of the first schedules that are due by this time, and are not held. */
   dueOffsets(topic: GroupId, untilMs: number, limit: number): number[] {
-    const places = this.places(topic, [0, 0], limit)
+    const places = this.#topics.get(topic)?.byDue.from(0, 0, limit) ?? []
     return places.filter(([dueMs]) => dueMs <= untilMs).map(([, offset]) => offset)
+  }
+
+  /** Keeps a due schedule out of `dueOffsets` until it is released or changed. */
+  hold({ topic, dueMs, offset, record }: Versioned<PendingSchedule>, hold: Hold): void {
+    const rows = this.#topics.get(topic)
+    if (rows?.byDue.get(dueMs, offset) === undefined) return
+    rows.byDue.delete(dueMs, offset)
+    rows.held.add([dueMs, offset], record.length, hold)
+  }
+
+  holds(topic: GroupId): Iterable<Hold> {
+    return this.#topics.get(topic)?.held.holds() ?? []
+  }
+
+  /** See `HeldSchedules.holdBefore`. */
+  holdBefore({ topic, owner, dueMs, offset }: Versioned<PendingSchedule>): Hold | undefined {
+    return this.#topics.get(topic)?.held.holdBefore(owner, [dueMs, offset])
+  }
+
+  /** See `HeldSchedules.release`. */
+  release(topic: GroupId, allowance: (hold: Hold) => number, stepsMax: number): void {
+    const rows = this.#topics.get(topic)
+    for (const place of rows?.held.release(allowance, stepsMax) ?? []) rows!.byDue.add(place)
   }
 
   /** Of a schedule that is pending, or whose end is remembered. */
@@ -61,7 +98,7 @@ export class ScheduleTable {
 
   /** Whether the owner of the schedule may take this many more bytes. */
   hasRoom(schedule: PendingSchedule, bytes: number): boolean {
-    return this.#room.fits(ownerOf(schedule), bytes)
+    return this.#room.fits(accountOf(schedule), bytes)
   }
 
   /** Takes the records in the order of the log. `nowMs` is monotonic, so no wrong clock can make it forget an end early. */
@@ -69,17 +106,24 @@ export class ScheduleTable {
     const { topic, dueMs, offset } = stored
     let rows = this.#topics.get(topic)
     if (rows === undefined) {
-      rows = { byName: new SortedRows(5), byDue: new SortedRows(2), ends: new SortedRows(4) }
+      rows = {
+        byName: new SortedRows(5),
+        byDue: new SortedRows(2),
+        held: new HeldSchedules(),
+        counts: new Map(),
+        ends: new SortedRows(4),
+      }
       this.#topics.set(topic, rows)
     }
     const key = nameHash(stored.name)
     const before = rows.byName.get(...key)
     if (before !== undefined) this.#remove(rows, before)
     if (stored.state === 'pending') {
-      const [owner, cost] = [ownerOf(stored), costOf(stored)]
-      this.#room.add(owner, cost)
+      const [account, cost] = [accountOf(stored), costOf(stored)]
+      this.#room.add(account, cost)
       rows.byDue.add([dueMs, offset])
-      return rows.byName.add([...key, dueMs, offset, this.#numberOf(owner) * COST_RANGE + cost])
+      addCount(rows, stored.group, 1)
+      return rows.byName.add([...key, dueMs, offset, this.#numberOf(account) * COST_RANGE + cost])
     }
     rows.byName.add([...key, HAS_ENDED, offset, 0])
     rows.ends.add([nowMs + SCHEDULE_LIMITS.endedMs, offset, ...key])
@@ -94,11 +138,13 @@ export class ScheduleTable {
     }
   }
 
-  #remove({ byName, byDue }: TopicRows, [high, low, dueMs, offset, charge]: NameRow): void {
-    byName.delete(high, low)
+  #remove(rows: TopicRows, [high, low, dueMs, offset, charge]: NameRow): void {
+    rows.byName.delete(high, low)
     if (dueMs === HAS_ENDED) return
-    byDue.delete(dueMs, offset)
-    this.#room.add(this.#owners[Math.floor(charge / COST_RANGE)]!, -(charge % COST_RANGE))
+    if (!rows.held.delete(dueMs, offset)) rows.byDue.delete(dueMs, offset)
+    const account = this.#accounts[Math.floor(charge / COST_RANGE)]!
+    this.#room.add(account, -(charge % COST_RANGE))
+    addCount(rows, account[0], -1)
   }
 
   #forgetOldest({ byName, ends }: TopicRows): void {
@@ -109,19 +155,28 @@ export class ScheduleTable {
     if (byName.get(high, low)?.[3] === offset) byName.delete(high, low)
   }
 
-  #numberOf(owner: Owner): number {
-    const name = ownerName(owner)
-    if (!this.#ownerNumbers.has(name)) this.#ownerNumbers.set(name, this.#owners.push(owner) - 1)
-    return this.#ownerNumbers.get(name)!
+  #numberOf(account: Account): number {
+    const name = accountName(account)
+    if (!this.#accountNumbers.has(name)) this.#accountNumbers.set(name, this.#accounts.push(account) - 1)
+    return this.#accountNumbers.get(name)!
   }
 }
 
 /** The bytes of room that a schedule takes. */
-export function costOf({ record, recurrence }: PendingSchedule): number {
-  return Math.max(COST.bytesMin, record.length) * (recurrence === undefined ? 1 : COST.recurringFactor)
+export function costOf({ record, owner, recurrence }: PendingSchedule): number {
+  return (
+    Math.max(COST.bytesMin, record.length + owner.length) *
+    (recurrence === undefined ? 1 : COST.recurringFactor)
+  )
 }
 
-function ownerOf({ group, caller }: PendingSchedule): Owner {
+function addCount({ counts }: TopicRows, group: string, change: 1 | -1): void {
+  const count = (counts.get(group) ?? 0) + change
+  if (count === 0) counts.delete(group)
+  else counts.set(group, count)
+}
+
+function accountOf({ group, caller }: PendingSchedule): Account {
   return [group, String(caller)]
 }
 

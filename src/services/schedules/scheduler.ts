@@ -32,6 +32,8 @@ export class Scheduler {
   readonly #planning: Chore
   readonly #firings = new Map<GroupId, Firing>()
   #isLoaded = false
+  /** Monotonic. */
+  #releasedAtMs = -Infinity
 
   constructor(parts: SchedulerParts) {
     this.#parts = parts
@@ -53,8 +55,19 @@ export class Scheduler {
     for (const topic of this.#firings.keys()) this.#endFiring(topic)
   }
 
-  /** Why due schedules of the topic wait. */
-  problemOf(topic: GroupId): string | undefined {
+  /** Why due schedules of the topic wait. An owner's limit is no fault of the cluster, so it counts only if asked for. */
+  problemOf(topic: GroupId, { withLimits = false } = {}): string | undefined {
+    const failure = this.#failureOf(topic)
+    if (failure !== undefined) return failure
+    let limited: string | undefined
+    for (const { problem, isStopped } of this.#parts.shard.table.holds(topic)) {
+      if (isStopped) return `forbidden: A schedule is stopped. ${problem}`
+      limited ??= problem
+    }
+    return withLimits && limited !== undefined ? `rate-limited: A schedule is late. ${limited}` : undefined
+  }
+
+  #failureOf(topic: GroupId): string | undefined {
     const { earliestMs, latestMs, nowMs } = this.#parts.node.time.agreed()
     const dueMs = this.#parts.shard.table.nextDueMs(topic)
     if (dueMs <= earliestMs) return problemText(this.#firings.get(topic)?.chore.error)
@@ -74,6 +87,7 @@ export class Scheduler {
     const { shard, node } = this.#parts
     const { earliestMs } = node.time.agreed()
     shard.table.forgetOldEnds(node.clock.nowMs())
+    this.#releaseHeld()
     const ready = new Map<GroupId, number>()
     let waitMs = Infinity
     for (const topic of shard.table.topics()) {
@@ -93,6 +107,17 @@ export class Scheduler {
     for (const [topic] of [...ready].sort(([, a], [, b]) => a - b))
       if (running[kindOf(this.#firings.get(topic)?.chore)]++ < TOPICS_AT_ONCE)
         this.#firingOf(topic).chore.wake()
+  }
+
+  /** An owner's limit allows a burst of several seconds, so this pace costs it nothing. */
+  #releaseHeld(): void {
+    const { shard, node, owners } = this.#parts
+    if (node.clock.nowMs() - this.#releasedAtMs < CHECK_MS / 2) return
+    this.#releasedAtMs = node.clock.nowMs()
+    for (const group of shard.table.topics()) {
+      const topic = node.metadata.partition(group)?.topic
+      if (topic !== undefined) owners.release(shard.table, topic)
+    }
   }
 
   #firingOf(topic: GroupId): Firing {

@@ -5,10 +5,12 @@ import { SCHEDULES_TOPIC, type PartitionPlacement } from '../../base/topic.ts'
 import { sameBallot } from '../../consensus/paxos/ballot.ts'
 import { notLeader } from '../../replication/errors.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import type { Owners } from '../access/owner.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { TopicDirectory } from '../metadata/topics.ts'
 import type { Transactions } from '../transactions/port/transactions.ts'
+import { OwnerChecks } from './owner-checks.ts'
 import { scheduleRouter } from './schedule-router.ts'
 import { ShardLeader } from './shard-leader.ts'
 import { ShardLog } from './shard-log.ts'
@@ -24,6 +26,7 @@ interface Uses {
   readonly log: PartitionLog
   readonly directory: TopicDirectory
   readonly transactions: Transactions
+  readonly access: Owners
 }
 
 /** Appends records when they are due. Until the first schedule, it has neither a topic nor a timer. */
@@ -62,6 +65,7 @@ export function schedulesService(
 class Leaders {
   readonly #node: Node<Metadata>
   readonly #uses: Uses
+  readonly #owners: OwnerChecks
   readonly #running = new Map<GroupId, { readonly leader: ShardLeader; readonly isLeading: () => boolean }>()
   readonly #stopped = new AbortController()
   #isWatching = false
@@ -71,6 +75,7 @@ class Leaders {
   constructor(node: Node<Metadata>, uses: Uses) {
     this.#node = node
     this.#uses = uses
+    this.#owners = new OwnerChecks(uses.access, node.clock)
   }
 
   watch(shards: readonly PartitionPlacement[]): void {
@@ -167,6 +172,7 @@ class Leaders {
       group,
       log,
       transactions,
+      owners: this.#owners,
       shard: new ShardLog({ log, clock: node.clock, topic: placed.topic, partition, isLeading }),
       holder: { group: SCHEDULES_TOPIC, caller: String(partition), isAdmin: false },
       catchUp: () => directory.catchUp(),

@@ -1,12 +1,15 @@
 import { asBuffer } from '../../base/codec/bytes.ts'
+import { SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
+import type { Owner } from '../access/owner.ts'
 import { keyHash, type KeyHash } from '../log/port/key-hash.ts'
 import { cancelRule, moveRule, pendingOf, putRule, ScheduleChanges } from './changes.ts'
 import { agreedNowMs, firstDueMs } from './due-times.ts'
 import { dropSchedules } from './firing.ts'
 import type {
   DueTime,
+  OwnedSchedules,
   PutSchedule,
   Schedule,
   ScheduleChange,
@@ -15,7 +18,13 @@ import type {
   ScheduleTarget,
 } from './port/schedules.ts'
 import { Scheduler, type SchedulerParts } from './scheduler.ts'
-import { endedAs, recordIn, type PendingSchedule, type ScheduleId } from './stored-schedule.ts'
+import {
+  endedAs,
+  recordIn,
+  type PendingSchedule,
+  type ScheduleId,
+  type StoredSchedule,
+} from './stored-schedule.ts'
 
 const PAGE_BYTES_MAX = 1024 * 1024
 
@@ -29,6 +38,12 @@ interface EraseStep {
   readonly topic: GroupId | undefined
   readonly clusterId: string
   readonly keyHashes: readonly KeyHash[]
+  readonly from: number
+}
+
+interface TransferStep {
+  readonly group: string
+  readonly to: Owner
   readonly from: number
 }
 
@@ -55,7 +70,17 @@ export class ShardLeader {
 
   move(request: Asked & ScheduleTarget & DueTime): Promise<ScheduleChange> {
     const time = this.parts.node.time.agreed()
-    return this.#changes.submit(request, moveRule(request, firstDueMs(request, time), agreedNowMs(time)))
+    const rule = moveRule(request, firstDueMs(request, time), agreedNowMs(time))
+    return this.#changes.submit(request, async (before, shard) => {
+      const [decision, schedule] = [await rule(before, shard), pendingOf(before, request)]
+      if (decision.dueMs > schedule.dueMs) return decision
+      const problem = this.#whyStopped(schedule)
+      if (problem === undefined)
+        return { ...decision, hastenedBytes: decision.write && schedule.record.length }
+      throw new SynodError('forbidden', `Schedule '${schedule.name}' is stopped. ${problem}`, {
+        hint: 'Put the schedule again to become its owner. An administrator can also use: synod key take-over',
+      })
+    })
   }
 
   async get(request: Asked & ScheduleId): Promise<Schedule> {
@@ -65,17 +90,20 @@ export class ShardLeader {
     const [stored] = offset === undefined ? [] : await shard.read([offset], Infinity, request.holder)
     // It was replaced during the read.
     if (stored === undefined && shard.table.offsetOf(request) !== offset) return this.get(request)
-    return scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
+    return this.#scheduleOf(pendingOf(stored, { name: request.name, keys: undefined }))
   }
 
   async list({ topic, from, limit, holder }: Asked & ScheduleQuery): Promise<SchedulePage> {
     const { shard } = this.parts
     await shard.refresh()
-    const status = { total: shard.table.pendingCount(topic), problem: this.scheduler.problemOf(topic) }
+    const status = {
+      total: shard.table.pendingCount(topic),
+      problem: this.scheduler.problemOf(topic, { withLimits: true }),
+    }
     const places = shard.table.places(topic, from, limit + 1)
     const offsets = places.slice(0, limit).map(([, offset]) => offset)
     const found = await shard.read(offsets, PAGE_BYTES_MAX, holder)
-    const items = found.filter((stored) => stored?.state === 'pending').map(scheduleOf)
+    const items = found.filter((stored) => stored?.state === 'pending').map((each) => this.#scheduleOf(each))
     return { items, next: places[found.length], ...status }
   }
 
@@ -108,8 +136,46 @@ export class ShardLeader {
     await Promise.all(erased.map(cancel))
     return { next, isDone: false }
   }
-}
 
-function scheduleOf({ name, dueMs, recurrence, record }: PendingSchedule): Schedule {
-  return { name, dueMs, recurrence, record: asBuffer(record).toString('base64') }
+  async ownedBy({ group }: { readonly group: string }): Promise<OwnedSchedules[]> {
+    const { shard, node, catchUp } = this.parts
+    await Promise.all([shard.refresh(), catchUp()])
+    return [...shard.table.topics()].flatMap((id) => {
+      const [topic, count] = [node.metadata.partition(id)?.topic.name, shard.table.ownedCount(id, group)]
+      return topic === undefined || count === 0 ? [] : { topic, count }
+    })
+  }
+
+  /** Does a bounded part of a transfer, as `erase` does. */
+  async transfer({ group, to, from }: TransferStep): Promise<{ next: number; isDone: boolean }> {
+    const { shard } = this.parts
+    await shard.refresh()
+    const ownsAny = [...shard.table.topics()].some((topic) => shard.table.ownedCount(topic, group) > 0)
+    if (!ownsAny || group === to.group || from >= shard.end) return { next: shard.end, isDone: true }
+    const { schedules, next } = await shard.scan(from)
+    const isOwned = (stored: StoredSchedule | undefined): stored is PendingSchedule =>
+      stored?.state === 'pending' && stored.group === group
+    const successor = { group: to.group, caller: 0, owner: JSON.stringify(to) }
+    const handOver = ({ topic, name, dueMs }: StoredSchedule) =>
+      this.#changes.submit({ topic, name }, (before) => ({
+        outcome: 'replaced',
+        dueMs,
+        ...(isOwned(before) && { write: { ...before, ...successor } }),
+      }))
+    const current = schedules.filter((each) => isOwned(each) && shard.table.offsetOf(each) === each.offset)
+    await Promise.all(current.map(handOver))
+    return { next, isDone: false }
+  }
+
+  #scheduleOf(schedule: PendingSchedule): Schedule {
+    const { name, dueMs, recurrence, owner, record } = schedule
+    const status = { owner: (JSON.parse(owner) as Owner).id, problem: this.#whyStopped(schedule) }
+    return { name, dueMs, recurrence, ...status, record: asBuffer(record).toString('base64') }
+  }
+
+  #whyStopped(schedule: PendingSchedule): string | undefined {
+    const { node, owners } = this.parts
+    const topic = node.metadata.partition(schedule.topic)?.topic
+    return topic && owners.whyStopped(topic.name, schedule)
+  }
 }

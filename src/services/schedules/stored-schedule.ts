@@ -1,14 +1,18 @@
 // The records of `_synod.schedules`. The key is `TOPIC/NAME`. A pending schedule is the value, and a tombstone with one header ends it.
+import { asBuffer } from '../../base/codec/bytes.ts'
 import {
   fromBytes,
   implied,
+  mapped,
   oneOf,
   optional,
   remainingBytes,
   shortText,
+  sizedBytes,
   struct,
   toBytes,
   u8,
+  u16,
   u64,
 } from '../../base/codec/layout.ts'
 import type { GroupId } from '../../base/ids.ts'
@@ -31,6 +35,8 @@ interface PendingFields {
   /** Whose room it takes: the group of a `Holder`, and a hash of its caller. */
   readonly group: string
   readonly caller: number
+  /** An `Owner` as JSON. Loading a shard does not parse it. */
+  readonly owner: string
   readonly recurrence: Recurrence | undefined
   /** In the layout `SCHEDULED_RECORD`. */
   readonly record: Uint8Array
@@ -52,6 +58,11 @@ const PENDING = struct<PendingFields>({
   fingerprint: shortText,
   group: shortText,
   caller: u8,
+  owner: mapped(
+    sizedBytes(u16),
+    (text: string) => Buffer.from(text),
+    (bytes) => asBuffer(bytes).toString(),
+  ),
   recurrence: optional(struct<Recurrence>({ cron: shortText, timeZone: shortText })),
   record: remainingBytes,
 })

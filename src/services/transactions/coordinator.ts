@@ -6,11 +6,19 @@ import { notLeader } from '../../replication/errors.ts'
 import type { MachineGroup } from '../../replication/hosting/machine-group.ts'
 import { writeCommands } from '../../replication/shards/command-entries.ts'
 import { ShardTime, type Alarm } from '../../replication/shards/shard-time.ts'
+import { ownerKey } from '../access/owner.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
-import type { EnlistCommand, ProducerCommand, TransactionCommand, Verdict } from './machine/commands.ts'
-import { isEnding, isSingle, type IdState } from './machine/id-table.ts'
+import type {
+  EnlistCommand,
+  InitCommand,
+  ProducerCommand,
+  TransactionCommand,
+  Verdict,
+} from './machine/commands.ts'
+import { isEnding, isOpen, isSingle, type IdState } from './machine/id-table.ts'
 import type { AppliedCommands, Outcome, TransactionMachine } from './machine/transaction-machine.ts'
 import type { MarkerSender } from './marker-sender.ts'
+import type { Ownership } from './ownership.ts'
 
 export const TRANSACTION_CALL_MS = 5_000
 /** How long a call waits for markers. It outlasts an election in one of the participants. */
@@ -23,6 +31,7 @@ export interface CoordinatorTools {
   readonly clock: Clock
   readonly wallMs: () => number
   readonly markers: MarkerSender
+  readonly ownership: Ownership
   /** Counts what this broker has decided. */
   readonly outcomes: Record<Outcome, number>
 }
@@ -99,12 +108,48 @@ export class TransactionCoordinator {
       const verdict = await this.verify(command)
       if (verdict !== 'not-open') return verdict
     }
-    const verdict = (await this.#submit(command))!
+    if (command.kind === 'end' && command.isCommit) {
+      // A key expires without an event, and the abort after a revocation may have failed.
+      const state = this.machine.get(command.id)
+      const aborting = state && this.abortForbidden([state])
+      if (aborting !== undefined) await aborting
+    }
+    let verdict = (await this.#submit(command))!
+    if (verdict === 'other-owner' && command.kind === 'init') verdict = await this.#inherit(command)
     if (typeof verdict === 'string' && verdict !== 'busy') return verdict
     const isMarked = await this.#awaitMarkers(command.id)
     if (verdict === 'busy') return isMarked ? (await this.#submit(command))! : 'busy'
     // A decision holds whether or not its markers have arrived. But a new producer expects to read all that came before it.
     return command.kind === 'init' && !isMarked ? 'busy' : verdict
+  }
+
+  /** See `Transactions.abort`. It waits for the markers. */
+  async abort({ producerId, serial }: TransactionRef): Promise<boolean> {
+    if (typeof (await this.#submit({ kind: 'abort', producerId, serial })) === 'string') return false
+    const state = this.machine.unfinished.get(serial)
+    if (state !== undefined) await this.#awaitMarkers(state.id)
+    return true
+  }
+
+  /** Aborts the open transactions whose owners have lost a right that they need. Returns a promise only if there are any. */
+  abortForbidden(states: Iterable<IdState> = this.machine.unfinished.values()): Promise<unknown> | undefined {
+    const { ownership } = this.#tools
+    const suspects = [...states].filter((state) => isOpen(state) && ownership.isForbidden(state))
+    if (suspects.length === 0) return undefined
+    return ownership
+      .catchUp()
+      .then(() =>
+        Promise.all(suspects.filter((each) => ownership.isForbidden(each)).map((each) => this.abort(each))),
+      )
+  }
+
+  /** An id is free again once its owner cannot use it. So the successor of a revoked key needs no further grant. */
+  async #inherit(command: InitCommand): Promise<Verdict> {
+    const { ownership } = this.#tools
+    await ownership.catchUp()
+    const state = this.machine.get(command.id)
+    if (state?.owner === undefined || !ownership.isAbandoned(state)) return 'other-owner'
+    return (await this.#submit({ ...command, takesFrom: ownerKey(state.owner) }))!
   }
 
   async #submit(command: TransactionCommand): Promise<Verdict | undefined> {

@@ -10,7 +10,11 @@ const REFUSAL_TEXTS: Record<RefusalCause, readonly [code: ErrorCode, detail: str
   ],
   fenced: [
     'producer-fenced',
-    'A newer producer has the same transactional id, or the transaction ran into its timeout.',
+    'A newer producer has the same transactional id, or the transaction was aborted: by its timeout, by an operator, or because its owner lost a right.',
+  ],
+  'other-owner': [
+    'forbidden',
+    'The transactional id belongs to other credentials. Choose another id, or start a producer that has the grant `transact` for this one.',
   ],
   busy: ['transaction-busy', 'Not all participants have confirmed the end of the previous transaction.'],
   'not-open': ['transaction-ended', 'The transaction is not open, or does not include this participant.'],

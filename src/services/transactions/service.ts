@@ -1,8 +1,11 @@
+import { ignoreExpected } from '../../base/errors.ts'
 import type { Metrics } from '../../base/observability/metrics.ts'
+import { sleep } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
+import type { Owners } from '../access/owner.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import type { Metadata } from '../metadata/machine/metadata.ts'
 import type { TopicDirectory } from '../metadata/topics.ts'
@@ -10,11 +13,14 @@ import { TransactionCoordinator, type CoordinatorTools } from './coordinator.ts'
 import { Inquiries } from './inquiries.ts'
 import { TransactionMachine } from './machine/transaction-machine.ts'
 import { MarkerSender } from './marker-sender.ts'
+import { Ownership } from './ownership.ts'
 import type { Transactions } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 import { TRANSACTION_SHARDS, TransactionRouter } from './transaction-router.ts'
 
 const SWEEP_MS = 5_000
+/** A broker confirms a revocation after its aborts, or after this time. The next sweep repeats those that have failed. */
+const ABORTS_WAIT_MS = 1_500
 
 interface Given {
   readonly config: {
@@ -26,6 +32,7 @@ interface Given {
 interface Uses {
   readonly directory: TopicDirectory
   readonly controller: ControllerCalls
+  readonly access: Owners
 }
 
 /** Coordinates transactions. Until the first one, it has neither a topic nor a timer. */
@@ -50,7 +57,7 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
     for (const shard of ownShards()) shard.roleChanged()
   }
 
-  return ({ directory, controller }: Uses) => {
+  return ({ directory, controller, access }: Uses) => {
     const catchUp = () => controller.catchUp()
     const create = sharedRun(() => directory.internal(topic))
     const router = new TransactionRouter(node, {
@@ -59,19 +66,34 @@ export function transactionsService(node: Node<Metadata>, { config, requireWrita
       find: async () => placements() ?? (await catchUp().then(placements)) ?? [],
     })
     const inquiries = new Inquiries(node, (transactions) => router.findStrays(transactions))
+    const abortForbidden = () =>
+      ownShards().flatMap(({ leadership }) => leadership?.abortForbidden()?.catch(ignoreExpected) ?? [])
+    const unsubscribe = access.onChange(() => {
+      const aborts = abortForbidden()
+      if (aborts.length === 0) return undefined
+      return Promise.race([Promise.all(aborts), sleep(clock, ABORTS_WAIT_MS)]).then(() => {})
+    })
     const sweeps = new Ticker(clock, config.overrides?.transactionSweepMs ?? SWEEP_MS, () => {
       for (const { leadership } of ownShards()) leadership?.forgetIdleIds()
+      void abortForbidden()
       return inquiries.sweep()
     })
     directory.watch(topic.name, () => sweeps.start())
     const outcomes = { committed: 0, aborted: 0, 'timed-out': 0 }
     const markers = new MarkerSender(node, catchUp)
-    setTools({ clock, wallMs, outcomes, markers })
+    setTools({
+      clock,
+      wallMs,
+      outcomes,
+      markers,
+      ownership: new Ownership(access, metadata, sharedRun(catchUp)),
+    })
     const transactions: Transactions = router
     return {
       ports: { transactions },
       provides: { transactions },
       stop() {
+        unsubscribe()
         sweeps.stop()
         markers.stop()
         setTools(undefined)

@@ -4,11 +4,14 @@ import type { TransactionRef } from '../log/port/transaction.ts'
 import type { TransactionCoordinator } from './coordinator.ts'
 import type { EnlistCommand, ProducerCommand } from './machine/commands.ts'
 import { isOpen, isSingle, type IdState } from './machine/id-table.ts'
-import { ownerName, type Owner } from './machine/room.ts'
-import type { TransactionSummary } from './port/transactions.ts'
+import { accountName, type Account } from './machine/room.ts'
+import { partitionsAmong } from './ownership.ts'
+import type { TransactionSummary, UnfinishedTransaction } from './port/transactions.ts'
 import { TransactionShard } from './shard.ts'
 
 const LISTED_PER_CALL = 2_000
+/** Of a reply with unfinished transactions. Each counts as its participants, and 20 more. */
+const UNFINISHED_WEIGHT = { perCall: 5_000, own: 20 }
 
 /** A list comes in parts, so that no reply is large. The first reply says how many there are. */
 interface ListPart {
@@ -19,7 +22,7 @@ interface ListPart {
 export type ShardCalls = ReturnType<typeof defineShardCalls>
 
 /** The calls that run at the coordinator of a shard. Refusals are replies, because they also hold after a lost reply. */
-export function defineShardCalls({ router, registry }: Node) {
+export function defineShardCalls({ router, registry, metadata }: Node) {
   const define = <Request, Reply>(
     name: string,
     effect: 'idempotent' | 'read-only',
@@ -41,14 +44,28 @@ export function defineShardCalls({ router, registry }: Node) {
     holds: define('holds', 'read-only', (coordinator, transactions: readonly TransactionRef[]) =>
       coordinator.holds(transactions),
     ),
-    abortAll: define('abortAll', 'idempotent', async (coordinator, owner: Owner) => {
+    abortAll: define('abortAll', 'idempotent', async (coordinator, account: Account) => {
       await coordinator.confirm()
       const own = [...coordinator.machine.unfinished.values()].filter(
-        (state) => isSingle(state) && isOpen(state) && ownerName(state.owner) === ownerName(owner),
+        (state) => isSingle(state) && isOpen(state) && accountName(state.account) === accountName(account),
       )
       const abort = ({ id, producerId, epoch, serial }: IdState) =>
         coordinator.run({ kind: 'end', id, producerId, epoch, serial, freshId: producerId, isCommit: false })
       return (await Promise.all(own.map(abort))).length
+    }),
+    abort: define('abort', 'idempotent', (coordinator, transaction: TransactionRef) =>
+      coordinator.abort(transaction),
+    ),
+    find: define('find', 'read-only', async (coordinator, transaction: TransactionRef) => {
+      await coordinator.confirm()
+      const { machine } = coordinator
+      return machine.holds(transaction)
+        ? unfinishedOf(metadata, machine.unfinished.get(transaction.serial)!)
+        : undefined
+    }),
+    unfinished: define('unfinished', 'read-only', async (coordinator, afterSerial: number) => {
+      await coordinator.confirm()
+      return unfinishedAfter(metadata, coordinator.machine.unfinished.values(), afterSerial)
     }),
     describe: define('describe', 'read-only', async (coordinator, id: string) => {
       await coordinator.confirm()
@@ -59,23 +76,61 @@ export function defineShardCalls({ router, registry }: Node) {
     }),
     list: define('list', 'read-only', async (coordinator, request: ListPart) => {
       await coordinator.confirm()
-      const { machine } = coordinator
-      const parts = request.parts ?? Math.ceil(machine.idCount / LISTED_PER_CALL)
-      const summaries: TransactionSummary[] = []
-      for (const state of machine.states())
-        if (!isSingle(state) && (state.producerId >>> 8) % parts === request.part)
-          summaries.push(summaryOf(state))
-      return { parts, summaries }
+      return listPart(coordinator, request)
     }),
   }
 }
 
-function summaryOf({ id, producerId, epoch, unfinished, last }: IdState): TransactionSummary {
-  const state = unfinished === undefined ? stateAfter(last?.isCommit) : stateDuring(unfinished.isCommit)
-  return { id: id.slice(1), producerId, epoch, state, startedAtMs: unfinished?.startedAtMs }
+function listPart({ machine }: TransactionCoordinator, request: ListPart) {
+  const parts = request.parts ?? Math.ceil(machine.idCount / LISTED_PER_CALL)
+  const summaries: TransactionSummary[] = []
+  for (const state of machine.states())
+    if (!isSingle(state) && (state.producerId >>> 8) % parts === request.part)
+      summaries.push(summaryOf(state))
+  return { parts, summaries }
 }
 
-function stateDuring(isCommit: boolean | undefined): TransactionSummary['state'] {
+function unfinishedAfter(metadata: Node['metadata'], all: Iterable<IdState>, afterSerial: number) {
+  const later = [...all].filter(({ serial }) => serial > afterSerial).sort((a, b) => a.serial - b.serial)
+  const transactions: UnfinishedTransaction[] = []
+  let weight = 0
+  for (const state of later) {
+    if (weight >= UNFINISHED_WEIGHT.perCall) break
+    weight += UNFINISHED_WEIGHT.own + state.unfinished!.participants.length
+    transactions.push(unfinishedOf(metadata, state))
+  }
+  return { transactions, hasMore: transactions.length < later.length }
+}
+
+function unfinishedOf(metadata: Node['metadata'], state: IdState): UnfinishedTransaction {
+  const { id, owner, serial, timeoutMs } = state
+  const { producerId, participants, startedAtMs, isCommit } = state.unfinished!
+  return {
+    producerId,
+    serial,
+    id: isSingle(state) ? undefined : id.slice(1),
+    owner,
+    state: stateDuring(isCommit),
+    startedAtMs,
+    timeoutMs,
+    partitions: partitionsAmong(metadata, participants),
+  }
+}
+
+function summaryOf({ id, owner, producerId, epoch, unfinished, last }: IdState): TransactionSummary {
+  const state = unfinished === undefined ? stateAfter(last?.isCommit) : stateDuring(unfinished.isCommit)
+  const shownOwner = { id: owner!.id, subject: owner!.subject }
+  return {
+    id: id.slice(1),
+    owner: shownOwner,
+    producerId,
+    epoch,
+    state,
+    startedAtMs: unfinished?.startedAtMs,
+  }
+}
+
+function stateDuring(isCommit: boolean | undefined): UnfinishedTransaction['state'] {
   if (isCommit === undefined) return 'open'
   return isCommit ? 'committing' : 'aborting'
 }

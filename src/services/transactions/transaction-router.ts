@@ -3,13 +3,15 @@ import { hasCode, ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { GroupId } from '../../base/ids.ts'
 import type { Holder } from '../../base/pools/holder.ts'
 import { WorkQueue } from '../../base/pools/work-queue.ts'
-import { isInternalTopic, type PartitionPlacement } from '../../base/topic.ts'
+import type { PartitionPlacement } from '../../base/topic.ts'
 import type { Node } from '../../replication/node.ts'
 import type { Call } from '../../replication/routing/call.ts'
+import { ownerKey } from '../access/owner.ts'
 import type { TransactionRef } from '../log/port/transaction.ts'
 import { TRANSACTION_CALL_MS } from './coordinator.ts'
-import type { ProducerGrant, ProducerCommand, Verdict } from './machine/commands.ts'
+import { ANY_OWNER, type ProducerGrant, type ProducerCommand, type Verdict } from './machine/commands.ts'
 import { ID_PREFIX } from './machine/id-table.ts'
+import { partitionsAmong } from './ownership.ts'
 import type {
   BeginRequest,
   EndRequest,
@@ -21,6 +23,8 @@ import type {
   Transactions,
   TransactionStatus,
   TransactionSummary,
+  UnfinishedQuery,
+  UnfinishedTransaction,
 } from './port/transactions.ts'
 import { refusalError, unconfirmedTransaction } from './refusals.ts'
 import { defineShardCalls, type ShardCalls } from './shard-calls.ts'
@@ -66,10 +70,11 @@ export class TransactionRouter implements Transactions {
     return this.#placeOf(shards[shardOfId(ID_PREFIX.kafka + id)]!)
   }
 
-  async init({ id, timeoutMs, previous, holder }: InitRequest): Promise<ProducerEpoch> {
-    const fields = { ...this.#withFreshId(ID_PREFIX.kafka + id), owner: ownerOf(holder) }
+  async init({ id, timeoutMs, previous, owner, mayTakeOver, holder }: InitRequest): Promise<ProducerEpoch> {
+    const takesFrom = mayTakeOver === true ? ANY_OWNER : undefined
+    const fields = { ...this.#withFreshId(ID_PREFIX.kafka + id), account: accountOf(holder), owner }
     const { producerId, epoch } = accept(
-      await this.#run({ kind: 'init', ...fields, timeoutMs, previous }, holder),
+      await this.#run({ kind: 'init', ...fields, takesFrom, timeoutMs, previous }, holder),
     )
     return { producerId, epoch }
   }
@@ -95,12 +100,20 @@ export class TransactionRouter implements Transactions {
   async begin({
     idempotency,
     participants,
+    owner,
     holder,
   }: BeginRequest): Promise<SingleTransaction | { receipts: string }> {
     const name = idempotency?.key ?? this.#node.newId()
     const request = this.#withFreshId(ID_PREFIX.single + digestText(sha256(name)))
     const fingerprint = idempotency && digestText(idempotency.fingerprint)
-    const command = { kind: 'begin', ...request, owner: ownerOf(holder), participants, fingerprint } as const
+    const command = {
+      kind: 'begin',
+      ...request,
+      account: accountOf(holder),
+      owner,
+      participants,
+      fingerprint,
+    } as const
     const { receipts, ...begun } = accept(await this.#run(command, holder))
     if (receipts !== undefined) return { receipts }
     const end = (isCommit: boolean, text?: string) =>
@@ -124,12 +137,32 @@ export class TransactionRouter implements Transactions {
     const found = await this.#ask(shardOfId(key), this.#calls.describe, key, holder)
     if (found === undefined) return undefined
     const { participants, ...status } = found
-    const partitions = participants.flatMap((participant) => {
-      const placed = this.#node.metadata.partition(participant)
-      if (placed === undefined || isInternalTopic(placed.topic.name)) return []
-      return { topic: placed.topic.name, partition: placed.placement.partition }
-    })
-    return { ...status, partitions }
+    return { ...status, partitions: partitionsAmong(this.#node.metadata, participants) }
+  }
+
+  async *unfinished(
+    { topic, after }: UnfinishedQuery,
+    holder: Holder,
+  ): AsyncGenerator<UnfinishedTransaction[]> {
+    const isWanted = ({ partitions }: UnfinishedTransaction) =>
+      topic === undefined || partitions.some((each) => each.topic === topic)
+    let afterSerial = after?.serial ?? 0
+    for (const shard of (await this.#shards.find()).slice(after === undefined ? 0 : shardOfRef(after))) {
+      for (let hasMore = true; hasMore;) {
+        const reply = await this.#call(shard, this.#calls.unfinished, afterSerial, holder)
+        yield reply.transactions.filter(isWanted)
+        hasMore = reply.hasMore
+        afterSerial = hasMore ? reply.transactions.at(-1)!.serial : 0
+      }
+    }
+  }
+
+  find(transaction: TransactionRef, holder: Holder): Promise<UnfinishedTransaction | undefined> {
+    return this.#ask(shardOfRef(transaction), this.#calls.find, refOf(transaction), holder)
+  }
+
+  async abort(transaction: TransactionRef, holder: Holder): Promise<boolean> {
+    return (await this.#ask(shardOfRef(transaction), this.#calls.abort, refOf(transaction), holder)) ?? false
   }
 
   async *list(
@@ -150,7 +183,7 @@ export class TransactionRouter implements Transactions {
   async abortAll(holder: Holder): Promise<void> {
     const shards = (await this.#shards.find().catch(ignoreExpected)) ?? []
     const abort = (shard: PartitionPlacement) =>
-      this.#call(shard, this.#calls.abortAll, ownerOf(holder), holder)
+      this.#call(shard, this.#calls.abortAll, accountOf(holder), holder)
     await Promise.all(shards.map((shard) => abort(shard).catch(ignoreExpected)))
   }
 
@@ -158,7 +191,7 @@ export class TransactionRouter implements Transactions {
   async findStrays(transactions: readonly TransactionRef[]): Promise<boolean[]> {
     const strays = new Set<TransactionRef>()
     const ask = async (shard: PartitionPlacement) => {
-      const own = transactions.filter(({ producerId }) => producerId % TRANSACTION_SHARDS === shard.partition)
+      const own = transactions.filter((each) => shardOfRef(each) === shard.partition)
       if (own.length === 0) return
       const isHeld = await this.#node.router.atLeader(shard, this.#calls.holds, own, TRANSACTION_CALL_MS)
       for (const [index, transaction] of own.entries()) if (!isHeld[index]) strays.add(transaction)
@@ -215,6 +248,10 @@ function shardOfId(id: string): number {
   return sha256(id).readUInt32BE() % TRANSACTION_SHARDS
 }
 
+function shardOfRef({ producerId }: TransactionRef): number {
+  return producerId % TRANSACTION_SHARDS
+}
+
 function sha256(text: string): Buffer {
   return createHash('sha256').update(text).digest()
 }
@@ -223,12 +260,12 @@ function digestText(digest: Uint8Array): string {
   return Buffer.from(digest.subarray(0, 18)).toString('base64')
 }
 
-function ownerOf({ group, caller }: Holder): readonly [string, string] {
+function accountOf({ group, caller }: Holder): readonly [string, string] {
   return [group, caller]
 }
 
-function fieldsOf({ id, producerId, epoch }: TransactionalProducer) {
-  return { id: ID_PREFIX.kafka + id, producerId, epoch }
+function fieldsOf({ id, producerId, epoch, owner }: TransactionalProducer) {
+  return { id: ID_PREFIX.kafka + id, producerId, epoch, sender: ownerKey(owner) }
 }
 
 function refOf({ producerId, serial }: TransactionRef): TransactionRef {

@@ -1,5 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
 import type { Node } from '../../replication/node.ts'
+import type { Owner } from '../access/owner.ts'
 import type { Author } from '../access/principal.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
 import { webhookMissing } from '../metadata/machine/commands/webhook-commands.ts'
@@ -16,12 +17,12 @@ import {
   type WebhookSpec,
 } from './port/webhooks.ts'
 import { REQUEST_BYTES } from './room.ts'
-import type { WebhookHost } from './worker.ts'
+import { whyWebhookStopped, type WebhookHost } from './worker.ts'
 
 interface Parts
   extends
     Pick<Node<Metadata>, 'metadata' | 'wallMs' | 'newId'>,
-    Pick<WebhookHost, 'clock' | 'room' | 'send'> {
+    Pick<WebhookHost, 'clock' | 'owners' | 'room' | 'send'> {
   readonly controller: ControllerCalls
   readonly destinations: Destinations
   readonly requireWritable: () => void
@@ -71,6 +72,10 @@ export class WebhookDirectory implements Webhooks {
     await this.#change({ kind: 'deleteWebhook', ...targetOf(ref), by })
   }
 
+  async transfer(from: string, owner: Owner, by: Author): Promise<void> {
+    await this.#change({ kind: 'transferWebhooks', from, owner, by })
+  }
+
   async test(ref: WebhookRef): ReturnType<Webhooks['test']> {
     const { room, send, clock, newId } = this.#parts
     const webhook = this.#find(ref)
@@ -117,7 +122,17 @@ export class WebhookDirectory implements Webhooks {
   #infoOf({ topic, name, url, owner, createdAtMs, headers, formerSecrets }: Webhook): WebhookInfo {
     const untilMs = Math.max(...formerSecrets.map((former) => former.untilMs))
     const formerSecretsUntilMs = untilMs > this.#parts.wallMs() ? untilMs : undefined
-    return { topic, name, url, owner, createdAtMs, headerNames: Object.keys(headers), formerSecretsUntilMs }
+    const whyStopped = whyWebhookStopped(this.#parts.owners, { topic, owner })
+    return {
+      topic,
+      name,
+      url,
+      owner,
+      createdAtMs,
+      headerNames: Object.keys(headers),
+      formerSecretsUntilMs,
+      whyStopped,
+    }
   }
 }
 

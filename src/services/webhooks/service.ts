@@ -2,6 +2,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { UsageTable } from '../access/limits/usage.ts'
+import type { Owners } from '../access/owner.ts'
 import type { Coordinators } from '../groups/coordinator/coordinators.ts'
 import type { StoredRecord } from '../log/port/record.ts'
 import type { ControllerCalls } from '../metadata/controller-calls.ts'
@@ -30,12 +31,13 @@ interface Uses {
   readonly controller: ControllerCalls
   readonly groups: WebhookHost['groups']
   readonly coordinators: Coordinators
+  readonly access: Owners
 }
 
 /** Serves the definitions of webhooks, and delivers those whose groups this broker coordinates. */
 export function webhooksService(node: Node<Metadata>, { config, requireWritable, valueHeaders }: Given) {
   const { clock, logger, metadata, wallMs } = node
-  return ({ metadataGroup, controller, groups, coordinators }: Uses) => {
+  return ({ metadataGroup, controller, groups, coordinators, access }: Uses) => {
     const destinations = new Destinations({
       clock,
       allow: config.webhooks.allow,
@@ -48,6 +50,7 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
       logger,
       chores: node.chores,
       groups,
+      owners: access,
       room: new RequestRoom(config.memory.webhookBytesMax),
       usage: new UsageTable(clock),
       workerName: `broker-${node.self.broker}`,

@@ -1,12 +1,12 @@
-import { ignoreExpected } from '../../base/errors.ts'
+import { ignoreExpected, SynodError } from '../../base/errors.ts'
 import type { Logger } from '../../base/observability/logger.ts'
 import type { Chore, Chores } from '../../base/time/chore.ts'
 import type { Timers } from '../../base/time/clock.ts'
 import { LightAbort } from '../../base/time/light-abort.ts'
 import type { Topic } from '../../base/topic.ts'
-import { Meter } from '../access/limits/meter.ts'
+import { ownerMeter, type Meter } from '../access/limits/meter.ts'
 import type { UsageTable } from '../access/limits/usage.ts'
-import { UNKNOWN_CALLER } from '../access/principal.ts'
+import { whyStopped, type Owners } from '../access/owner.ts'
 import type { ConsumerGroups, Fetched, GroupRef, LeasedRecord } from '../groups/port/groups.ts'
 import { webhookGroup } from '../groups/port/name.ts'
 import { GROUP_SETTINGS } from '../groups/port/settings.ts'
@@ -34,6 +34,7 @@ export interface WebhookHost {
   readonly logger: Logger
   readonly chores: Chores
   readonly groups: Pick<ConsumerGroups, 'fetch' | 'settle' | 'alter'>
+  readonly owners: Owners
   readonly room: RequestRoom
   readonly usage: UsageTable
   readonly workerName: string
@@ -44,6 +45,14 @@ export interface WebhookHost {
     timeoutMs: number,
     signal?: LightAbort,
   ) => Promise<WebhookOutcome>
+}
+
+/** A webhook sends only while its owner could put it again. */
+export function whyWebhookStopped(
+  owners: Owners,
+  { topic, owner }: Pick<Webhook, 'topic' | 'owner'>,
+): string | undefined {
+  return whyStopped(owner, owners.rightsOf(owner), 'send-out', { topic })
 }
 
 /** Fetches the records of one webhook like any other worker of its group, and sends each to the receiver. */
@@ -111,6 +120,11 @@ export class WebhookWorker {
     this.#fault = undefined
     if (fault !== undefined) throw fault
     if (this.#stopped.aborted || this.#freeCount() <= 0) return undefined
+    const problem = whyWebhookStopped(this.#host.owners, this.webhook)
+    if (problem !== undefined)
+      throw new SynodError('forbidden', problem, {
+        hint: 'Put the webhook again, delete it, or use: synod key take-over',
+      })
     const probeInMs = this.isProbing ? this.#probeAtMs - this.#host.clock.nowMs() : 0
     const waitMs = Math.max(probeInMs, this.#meter().waitMs('readBytesPerSecond'))
     if (waitMs > 0) {
@@ -165,11 +179,13 @@ export class WebhookWorker {
     )
     const work: Promise<unknown>[] = []
     const released: RecordId[] = []
+    // The owner may have been revoked while the fetch waited.
+    const isAllowed = whyWebhookStopped(this.#host.owners, this.webhook) === undefined
     for (const leased of records) {
       const id = { partition: leased.partition, offset: leased.record.offset }
       // The largest record must get its turn in the smallest room too.
       const bytes = Math.min(REQUEST_BYTES + leased.record.value.length, room.capacity / 2)
-      const mayRun = this.#freeCount() > 0 && !this.#stopped.aborted
+      const mayRun = isAllowed && this.#freeCount() > 0 && !this.#stopped.aborted
       const giveBack = mayRun ? take(bytes) : undefined
       if (mayRun && giveBack === undefined) this.#missingBytes ||= bytes
       if (giveBack === undefined) released.push(id)
@@ -264,8 +280,9 @@ export class WebhookWorker {
   }
 
   #meter(): Meter {
-    const { id, group, readBytesPerSecond } = this.webhook.owner
-    return new Meter(this.#host.usage, { ...UNKNOWN_CALLER, id, limits: { readBytesPerSecond } }, group)
+    const [{ owners, usage }, { owner }] = [this.#host, this.webhook]
+    const rights = owners.rightsOf(owner)
+    return ownerMeter(usage, owner, typeof rights === 'string' ? { grants: [], limits: {} } : rights)
   }
 }
 

@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
@@ -84,7 +85,7 @@ const CASES: Readonly<Record<string, Case>> = {
     except: ['record'],
     async run(read, { log, topic, ports: { transactions } }) {
       const holder = { group: 'test', caller: '', isAdmin: true }
-      const request = { id: topic.name, holder }
+      const request = { id: topic.name, owner: CLUSTER_OWNER, holder }
       const producer = {
         ...request,
         ...(await transactions.init({ ...request, timeoutMs: 60_000, previous: undefined })),

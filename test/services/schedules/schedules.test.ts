@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
@@ -19,7 +20,7 @@ async function scene(t: TestContext) {
   const ports = () => cluster.ports(any().node.self.broker)
   const put = (name: string, timing: ScheduleTiming, { to = topic, holder = HOLDER, value = name } = {}) => {
     const record = encodeScheduled({ ...textRecord(value), form: 'text', partition: undefined })
-    const request = { name, ...timing, record, requestId: '', fingerprint: '' }
+    const request = { name, ...timing, record, owner: CLUSTER_OWNER, requestId: '', fingerprint: '' }
     return cluster.finish(ports().schedules.put(to, request, holder))
   }
   return {
@@ -76,7 +77,7 @@ test('a caller that keeps changing its due schedule aborts no firing', async (t)
   for (const at of upTo(20)) await put(`s${at}`, { delayMs: 2_000 })
   const writes = t.mock.method(ShardLog.prototype, 'write')
   const record = encodeScheduled({ ...textRecord('noise'), form: 'text', partition: undefined })
-  const noise = { name: 'noise', atMs: 0, record, requestId: '', fingerprint: '' }
+  const noise = { name: 'noise', atMs: 0, record, owner: CLUSTER_OWNER, requestId: '', fingerprint: '' }
   let isOver = false
   const nagging = upTo(4).map(async () => {
     while (!isOver) await ports().schedules.put(topic, noise, HOLDER)

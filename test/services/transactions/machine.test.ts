@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER, ownerKey } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IncompatibleVersionError } from '../../../src/base/feature-level.ts'
@@ -11,7 +12,7 @@ import type {
 } from '../../../src/services/transactions/machine/commands.ts'
 import { OPEN_TRANSACTIONS_MAX } from '../../../src/services/log/port/participation.ts'
 import { TRANSACTION_SHARDS } from '../../../src/services/transactions/transaction-router.ts'
-import type { Owner } from '../../../src/services/transactions/machine/room.ts'
+import type { Account } from '../../../src/services/transactions/machine/room.ts'
 import {
   EPOCH_MAX,
   TransactionMachine,
@@ -21,7 +22,8 @@ import {
   type ProducerEpoch,
 } from '../../../src/services/transactions/port/transactions.ts'
 
-const OWNER: Owner = ['key', 'ada']
+const ACCOUNT: Account = ['key', 'ada']
+const [owner, sender] = [CLUSTER_OWNER, ownerKey(CLUSTER_OWNER)]
 const participants = [groupId(5)]
 const MINUTE = 60_000
 
@@ -40,17 +42,17 @@ class TestShard {
     return { id, freshId: ++this.#freshId }
   }
 
-  init(id = 'ka', previous?: ProducerEpoch, owner = OWNER): Verdict {
-    return this.apply({ kind: 'init', ...this.fresh(id), owner, timeoutMs: 1_000, previous })
+  init(id = 'ka', previous?: ProducerEpoch, account = ACCOUNT): Verdict {
+    return this.apply({ kind: 'init', ...this.fresh(id), account, owner, timeoutMs: 1_000, previous })
   }
 
   enlist({ producerId, epoch }: ProducerEpoch, wanted = participants, id = 'ka'): Verdict {
-    return this.apply({ kind: 'enlist', id, producerId, epoch, participants: wanted })
+    return this.apply({ kind: 'enlist', id, producerId, epoch, sender, participants: wanted })
   }
 
   /** Under protocol 2. */
   end({ producerId, epoch }: ProducerEpoch, isCommit: boolean): Verdict {
-    return this.apply({ kind: 'end', ...this.fresh('ka'), producerId, epoch, isCommit })
+    return this.apply({ kind: 'end', ...this.fresh('ka'), producerId, epoch, sender, isCommit })
   }
 
   pass(ms: number): void {
@@ -110,7 +112,7 @@ test('after a timeout at the last epoch, no epoch of that producer id works, and
 
 test('a repeated init fences no producer, whether the router or the producer repeats it', () => {
   const shard = new TestShard()
-  const command = { kind: 'init', ...shard.fresh('ka'), owner: OWNER, timeoutMs: 1_000 } as const
+  const command = { kind: 'init', ...shard.fresh('ka'), account: ACCOUNT, owner, timeoutMs: 1_000 } as const
   const first = accepted(shard.apply(command))
   assert.deepEqual(shard.apply(command), first)
   const second = accepted(shard.init('ka', first))
@@ -123,7 +125,7 @@ test('an id is forgotten after 7 idle days, and the receipts of a key after 10 m
   const shard = new TestShard()
   const producer = accepted(shard.init())
   const begin = (fingerprint: string) =>
-    shard.apply({ kind: 'begin', ...shard.fresh('sa'), owner: OWNER, participants, fingerprint })
+    shard.apply({ kind: 'begin', ...shard.fresh('sa'), account: ACCOUNT, participants, fingerprint })
   shard.apply({ kind: 'end', ...shard.fresh('sa'), ...accepted(begin('one')), isCommit: true, receipts: '7' })
   shard.finishAll()
   shard.restore()
@@ -138,7 +140,7 @@ test('an id is forgotten after 7 idle days, and the receipts of a key after 10 m
 
 test('a transaction without a key leaves no row', () => {
   const shard = new TestShard()
-  const begun = accepted(shard.apply({ kind: 'begin', ...shard.fresh('sa'), owner: OWNER, participants }))
+  const begun = accepted(shard.apply({ kind: 'begin', ...shard.fresh('sa'), account: ACCOUNT, participants }))
   shard.apply({ kind: 'end', ...shard.fresh('sa'), ...begun, isCommit: true })
   shard.finishAll()
   assert.equal(shard.machine.idCount, 0)
@@ -165,10 +167,10 @@ test('a caller that fills its room leaves some for the others, and then loses on
 
 test('all callers together cannot open as many transactions as a participant accepts', () => {
   const shard = new TestShard()
-  const openAll = (owner: Owner) => {
+  const openAll = (account: Account) => {
     const before = shard.machine.unfinished.size
     while (
-      shard.apply({ kind: 'begin', ...shard.fresh(`s${shard.machine.idCount}`), owner, participants }) !==
+      shard.apply({ kind: 'begin', ...shard.fresh(`s${shard.machine.idCount}`), account, participants }) !==
       'no-room'
     );
     return shard.machine.unfinished.size - before

@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import type { TransactionRef } from '../../../src/services/log/port/transaction.ts'
@@ -17,8 +18,10 @@ export async function transactionScene(t: TestContext, options: ClusterOptions =
     port,
     participants: topic.partitions.map(({ group }) => group),
     async init(id: string, timeoutMs = 60_000): Promise<TransactionalProducer> {
-      const epoch = await cluster.finish(port().init({ id, timeoutMs, previous: undefined, holder: HOLDER }))
-      return { id, ...epoch, holder: HOLDER }
+      const epoch = await cluster.finish(
+        port().init({ id, timeoutMs, previous: undefined, owner: CLUSTER_OWNER, holder: HOLDER }),
+      )
+      return { id, ...epoch, owner: CLUSTER_OWNER, holder: HOLDER }
     },
     write: (transaction: TransactionRef, value: string, partition = 0, at = 1) =>
       cluster.finish(cluster.append(at, topic, value, { transaction, partition })),

@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import type { Ports } from '../../../src/api/service/ports.ts'
 import { hasCode } from '../../../src/base/errors.ts'
 import { SCHEDULES_TOPIC, type Topic } from '../../../src/base/topic.ts'
@@ -168,7 +169,7 @@ export class SchedulesWorkload implements Workload {
     const key = this.#random.pick([undefined, value])
     const record = encodeScheduled({ ...textRecord(value), form: 'text', key, partition: undefined })
     const timing = this.#random.chance(0.5) ? { delayMs } : { atMs: promised.notBeforeMs }
-    const request = { ...fields, ...timing, record, requestId: value, fingerprint: '' }
+    const request = { ...fields, ...timing, record, owner: CLUSTER_OWNER, requestId: value, fingerprint: '' }
     const send = () => this.#change((schedules, topic) => schedules.put(topic, request, HOLDER))
     const { outcome, dueMs } = (await send())!
     const isPlausible =

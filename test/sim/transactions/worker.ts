@@ -1,3 +1,4 @@
+import { CLUSTER_OWNER } from '../../../src/services/access/owner.ts'
 import type { Ports } from '../../../src/api/service/ports.ts'
 import { ProducerSession } from '../../../src/api/service/transactions/producer-session.ts'
 import { hasCode, SynodError } from '../../../src/base/errors.ts'
@@ -77,10 +78,17 @@ export class CopyWorker {
     const seat = this.#seat
     const { id } = seat
     const previous = this.#producer && { producerId: this.#producer.producerId, epoch: this.#producer.epoch }
-    const request = { id, timeoutMs: this.#stage.swarm.timeoutMs, previous, holder: HOLDER }
+    const request = {
+      id,
+      timeoutMs: this.#stage.swarm.timeoutMs,
+      previous,
+      owner: CLUSTER_OWNER,
+      holder: HOLDER,
+    }
     const started = ++seat.moment
     this.#producer = {
       id,
+      owner: CLUSTER_OWNER,
       holder: HOLDER,
       ...(await this.#request(({ transactions }) => transactions.init(request))),
     }

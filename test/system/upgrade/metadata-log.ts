@@ -101,9 +101,17 @@ export const SAMPLE_LOG = [
     graceMs: 5,
     url: 'https://shop.example',
     headers: { 'X-Shop': 'eu' },
-    owner: { id: 'key:a', group: 'key:a', readBytesPerSecond: 1_024 },
+    owner: {
+      id: 'jwt:i/a',
+      group: 'issuer:i',
+      subject: 'a',
+      matched: [['role', 'ops']],
+      names: ['a'],
+      issuedAtMs: 3,
+    },
   },
   { kind: 'rotateWebhookSecret', ...WEBHOOK, secret: 'second', atMs: 10, graceMs: 5 },
+  { kind: 'transferWebhooks', from: 'issuer:i', owner: { id: 'key:a', group: 'key:a' } },
   { kind: 'deleteWebhook', ...WEBHOOK },
   {
     kind: 'restoreKeys',

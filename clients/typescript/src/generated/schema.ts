@@ -147,13 +147,37 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        get?: never;
+        /**
+         * List the transactions that have not ended
+         * @description They hold back the readers of their partitions. A caller sees its own, those of the ids that it has `transact` for, and those in the topics that it may manage. With `observe` it sees all. Needs credentials, but no particular grant.
+         */
+        get: operations["listTransactions"];
         put?: never;
         /**
          * Append to several topics and acknowledge their input, all or nothing
          * @description Stores up to 1,000 records in up to 100 partitions, and acknowledges records of consumer groups. No reader gets a record before the commit. After any error but `outcome-unknown`, nothing has taken effect. Needs `produce:{topic}`, or `produce:{topic}/{key}` for some keys, for each topic, and `read:{topic}` and `join:{group}` for each group.
          */
         post: operations["runTransaction"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/transactions/{transaction}/abort": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Abort an open transaction
+         * @description No reader gets its records, and the readers behind it go on. Its producer gets the same error as after a timeout. The caller must own it, or have `transact` for its id, `manage` for one of its topics, or `operate`. Needs credentials, but no particular grant.
+         */
+        post: operations["abortTransaction"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1543,7 +1567,7 @@ export interface paths {
         put?: never;
         /**
          * Create a key
-         * @description Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+         * @description Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret. Needs `admin`.
          */
         post: operations["createKey"];
         delete?: never;
@@ -1568,7 +1592,7 @@ export interface paths {
         post?: never;
         /**
          * Revoke a key and its tokens
-         * @description Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+         * @description Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops. Needs `admin`.
          */
         delete: operations["revokeKey"];
         options?: never;
@@ -1624,7 +1648,7 @@ export interface paths {
         post?: never;
         /**
          * Stop accepting the credentials of an issuer
-         * @description Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+         * @description Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends. Needs `admin`.
          */
         delete: operations["deleteIssuer"];
         options?: never;
@@ -1666,6 +1690,46 @@ export interface paths {
         get: operations["getProtectedResource"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/owners/{owner}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the transactions, schedules and webhooks of an owner
+         * @description This is what a revocation would end, or has stopped. Needs `admin`.
+         */
+        get: operations["getOwnedWork"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/owners/{owner}/transfer": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Give the schedules and webhooks of an owner to a key
+         * @description Those that were stopped go on where they were, and records that are overdue are appended at once. The key needs the grants for all of them. The request is safe to repeat. Needs `admin`.
+         */
+        post: operations["transferOwnedWork"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3690,6 +3754,55 @@ export interface components {
              */
             rest?: "done";
         };
+        OpenTransactionList: {
+            items: components["schemas"]["OpenTransaction"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        OpenTransaction: {
+            /**
+             * @description Names one transaction, and never a later one.
+             * @example 8x2k1f9a3c-17
+             */
+            name: string;
+            /** @description The `transactional.id` of its Kafka producer. */
+            transactionalId?: string;
+            /**
+             * @description The caller that began it. Omitted if a broker did, to append scheduled records.
+             * @example key:KijqdREQEUr1
+             */
+            owner?: string;
+            /**
+             * @description After `open`, it is decided, and waits until all its partitions know that.
+             * @enum {string}
+             */
+            state: "open" | "committing" | "aborting";
+            /**
+             * Format: date-time
+             * @description When it began.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            startedAt: string;
+            /**
+             * Format: int64
+             * @description It is aborted when it has been open for this long.
+             */
+            timeoutMs: number;
+            /** @description Those that it writes to, of the topics that the caller may see. */
+            partitions: components["schemas"]["TransactionPartition"][];
+        };
+        TransactionPartition: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+        };
         /** @description A RecordInput, and `delay`, `at` or `cron`. Together with `cron`, the other two set the first turn. */
         ScheduleInput: {
             /** @description Append the record after this time, such as `30s`, `10m`, `1h30m` or `7d`. */
@@ -3767,6 +3880,13 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             at: string;
+            /**
+             * @description The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+             * @example key:KijqdREQEUr1
+             */
+            owner: string;
+            /** @description Present while it is stopped, because its owner has lost a right. It keeps its record. */
+            problem?: string;
             /** @description Append the record at each of these times: minute, hour, day, month and weekday, or a name such as `@daily`. */
             cron?: string;
             /** @description The IANA time zone of `cron`. The default is UTC. */
@@ -5043,7 +5163,10 @@ export interface components {
              * @example mailer
              */
             group: string;
-            /** @description The principal that has last put it. */
+            /**
+             * @description The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.
+             * @example key:KijqdREQEUr1
+             */
             owner: string;
             /**
              * Format: date-time
@@ -5753,8 +5876,42 @@ export interface components {
             expiresAt?: string;
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
+            ended?: components["schemas"]["OwnedWork"];
             /** @description The secret. It is shown only this once. */
             key: string;
+        };
+        /** @description When an owner loses its rights, its open transactions are aborted. Its schedules and webhooks stop, and keep their data. */
+        OwnedWork: {
+            /**
+             * Format: int64
+             * @description The number of open transactions.
+             */
+            transactions: number;
+            schedules: components["schemas"]["OwnedSchedules"][];
+            webhooks: components["schemas"]["OwnedWebhook"][];
+            /** @description True if a shard did not respond, so there may be more. */
+            incomplete?: boolean;
+        };
+        OwnedSchedules: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The number of schedules.
+             */
+            count: number;
+        };
+        OwnedWebhook: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @description The name of the webhook. */
+            name: string;
         };
         KeySpec: {
             /** @description A label for people. It need not be unique. */
@@ -5873,6 +6030,7 @@ export interface components {
             expiresAt?: string;
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
+            ended?: components["schemas"]["OwnedWork"];
         };
         KeyChange: {
             /** @description A label for people. It need not be unique. */
@@ -6010,6 +6168,7 @@ export interface components {
             issuedAfter?: string;
             /** @description The change holds at all brokers except these, which are down or did not confirm it in time. */
             brokersBehind: string[];
+            ended?: components["schemas"]["OwnedWork"];
         };
         /**
          * @description Whether callers show JWTs or client certificates.
@@ -6144,6 +6303,10 @@ export interface components {
             /** @description Always `header`. */
             bearer_methods_supported: string[];
         };
+        WorkTransfer: {
+            /** @description The id of the key that becomes the owner. */
+            key: string;
+        };
     };
     responses: {
         /**
@@ -6185,18 +6348,18 @@ export interface components {
         "topic-path": string;
         /** @description The name of a consumer group, with at most 255 bytes. */
         "group-path": string;
-        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-        "redirect-query": "true" | "false";
         /** @description The `nextPageToken` of the previous page. */
         "pageToken-query": string;
+        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+        "redirect-query": "true" | "false";
         /** @description The partition number, starting at 0. */
         "partition-path": number;
+        /** @description The maximum number of items. */
+        "limit-query": number;
         /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
         "consistency-query": "local" | "leader" | "linearizable";
         /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
         "read-after-header": string;
-        /** @description The maximum number of items. */
-        "limit-query": number;
         /** @description `all` waits for every in-sync replica, in addition to a majority. */
         "acks-query": "majority" | "all";
         /** @description The id of a broker. */
@@ -6279,6 +6442,8 @@ export interface components {
         "state-query": "leased" | "waiting" | "parked";
         /** @description The id of an operation. */
         "operation-path": string;
+        /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+        "owner-path": string;
     };
     requestBodies: never;
     headers: {
@@ -6838,6 +7003,34 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    listTransactions: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: components["parameters"]["limit-query"];
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: components["parameters"]["pageToken-query"];
+                /** @description List only those that write to this topic. */
+                topic?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of transactions. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OpenTransactionList"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     runTransaction: {
         parameters: {
             query?: never;
@@ -6879,6 +7072,30 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["BatchReceipt"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    abortTransaction: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description Names one transaction, and never a later one. */
+                transaction: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Aborted. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OpenTransaction"];
                 };
             };
             default: components["responses"]["Problem"];
@@ -10090,6 +10307,63 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["ProtectedResource"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    getOwnedWork: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                owner: components["parameters"]["owner-path"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Its work. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OwnedWork"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    transferOwnedWork: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description `key:ID` for a key and its tokens, `issuer:NAME` for all callers of an issuer, `anonymous` or `cluster-secret`. It need not exist. */
+                owner: components["parameters"]["owner-path"];
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "key": "KijqdREQEUr1"
+                 *     }
+                 */
+                "application/json": components["schemas"]["WorkTransfer"];
+            };
+        };
+        responses: {
+            /** @description The work that the key has taken over. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["OwnedWork"];
                 };
             };
             default: components["responses"]["Problem"];

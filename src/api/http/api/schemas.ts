@@ -46,6 +46,11 @@ export const topicNameSchema = z
   .regex(TOPIC_NAME, TOPIC_NAME_HINT)
   .openapi({ description: 'The name of a topic.', example: 'orders' })
 
+export const ownerSchema = z.string().openapi({
+  description: 'The principal whose rights and limits apply to it, such as `key:ID` or `jwt:ISSUER/SUBJECT`.',
+  example: 'key:KijqdREQEUr1',
+})
+
 export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })
 const offsetNumber = count(
   'The position of a record in its partition. Offsets start at 0. Compaction and erasure leave gaps.',

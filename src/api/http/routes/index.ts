@@ -20,7 +20,9 @@ import { ISSUER_ENDPOINTS } from './issuers.ts'
 import { KEY_ENDPOINTS } from './keys.ts'
 import { LATEST_VALUE_ENDPOINTS } from './latest-values.ts'
 import { LINES_ENDPOINT } from './lines.ts'
+import { OPEN_TRANSACTION_ENDPOINTS } from './open-transactions.ts'
 import { OPERATION_ENDPOINTS } from './operations.ts'
+import { OWNER_ENDPOINTS } from './owners.ts'
 import { PAGE_ENDPOINTS } from './pages.ts'
 import { PARTITION_ENDPOINTS } from './partitions.ts'
 import { PROBE_ENDPOINTS } from './probes.ts'
@@ -47,6 +49,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PRODUCE_ENDPOINTS,
   LINES_ENDPOINT,
   TRANSACTION_ENDPOINT,
+  ...OPEN_TRANSACTION_ENDPOINTS,
   ...SCHEDULE_ENDPOINTS,
   ...RECORD_PAGE_ENDPOINTS,
   ...LATEST_VALUE_ENDPOINTS,
@@ -69,6 +72,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...KEY_ENDPOINTS,
   ...KEY_COPY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
+  ...OWNER_ENDPOINTS,
   endpoint({
     route: {
       method: 'get',

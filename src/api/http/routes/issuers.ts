@@ -17,6 +17,7 @@ import type { Access, Propagated } from '../../../services/access/port.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { flawOf } from '../../../services/access/rule-check.ts'
 import { RULE_GRANT } from '../../../services/access/rules.ts'
+import { closingCluster, endingWork } from '../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
@@ -24,6 +25,7 @@ import { bounded, count, givenTime, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/credentials.ts'
 import { brokersBehind, limitsSchema } from './keys.ts'
+import { ownedWorkJson, ownedWorkSchema } from './owners.ts'
 
 const text = (max: number, description: string) => bounded(z.string().min(1).max(max)).describe(description)
 const RULE_GRANT_HINT =
@@ -124,7 +126,9 @@ const issuerShape = { name: issuerName, ...issuerSpecSchema.shape }
 const issuerSchema = z.object({ ...issuerShape, keyStatus: keyStatusSchema.optional() }).openapi('Issuer')
 
 const params = z.object({ issuer: issuerName })
-const changedIssuerSchema = z.object({ ...issuerShape, brokersBehind }).openapi('ChangedIssuer')
+const changedIssuerSchema = z
+  .object({ ...issuerShape, brokersBehind, ended: ownedWorkSchema.optional() })
+  .openapi('ChangedIssuer')
 const { etagHeaders, ifMatch } = conditionalHeaders('issuer')
 const resourceSchema = z
   .object({
@@ -171,9 +175,14 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       const spec = specOf(c.req.valid('json'))
       // A malformed ETag fails only after the body is checked, so that the audit log never copies a private key.
       const ifVersion = requiredTag(c.req.header('if-match'))
-      const stored = await c.env.ports.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal))
+      const [stored, ended] = await closingCluster(c.env, () =>
+        c.env.ports.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal)),
+      )
       c.header('ETag', `"${stored.value.version}"`)
-      return c.json(changedIssuerJson(stored), stored.isNew ? 201 : 200)
+      return c.json(
+        { ...changedIssuerJson(stored), ended: ended && ownedWorkJson(ended) },
+        stored.isNew ? 201 : 200,
+      )
     },
   }),
   endpoint({
@@ -226,7 +235,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       tags: ['access'],
       access: 'admin',
       summary: 'Stop accepting the credentials of an issuer',
-      description: 'Responds when all live brokers reject its callers, also on open connections.',
+      description:
+        'Responds when all live brokers reject its callers, also on open connections. `ended` lists their work that this ends.',
       request: { params, headers: ifMatch },
       responses: { 200: jsonResponse('Deleted.', changedIssuerSchema) },
       problems: ['not-found', ...CHANGE_CODES],
@@ -234,8 +244,10 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
       const ifVersion = requiredTag(c.req.header('if-match'))
-      const deleted = await c.env.ports.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal))
-      return c.json(changedIssuerJson(deleted), 200)
+      const [deleted, ended] = await endingWork(c.env, `issuer:${name}`, () =>
+        c.env.ports.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal)),
+      )
+      return c.json({ ...changedIssuerJson(deleted), ended: ownedWorkJson(ended) }, 200)
     },
   }),
   endpoint({

@@ -5,12 +5,14 @@ import { GRANT, GRANT_HINT, GRANTS_MAX } from '../../../services/access/grants.t
 import { KEY_ID, type Key } from '../../../services/access/keys.ts'
 import type { Propagated } from '../../../services/access/port.ts'
 import { ANONYMOUS, authorOf, KEY_NAME, type Limits } from '../../../services/access/principal.ts'
+import { closingCluster, endingWork } from '../../service/owned-work.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { bounded, brokerIdSchema, count, givenTime, listSchema, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
+import { ownedWorkJson, ownedWorkSchema } from './owners.ts'
 
 export function grantsSchema(description: string) {
   const grant = z.string().regex(GRANT, GRANT_HINT.replace(/^A/, 'a').slice(0, -1))
@@ -68,7 +70,9 @@ const usedKeySchema = z
     ).optional(),
   })
   .openapi('KeyDetails')
-const changedKeySchema = z.object({ ...keySchema.shape, brokersBehind }).openapi('ChangedKey')
+const changedKeySchema = z
+  .object({ ...keySchema.shape, brokersBehind, ended: ownedWorkSchema.optional() })
+  .openapi('ChangedKey')
 const createdKeySchema = z
   .object({ ...changedKeySchema.shape, key: z.string().describe('The secret. It is shown only this once.') })
   .openapi('CreatedKey')
@@ -105,7 +109,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       access: 'admin',
       summary: 'Create a key',
       description:
-        'Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret.',
+        'Once the first key exists, every request needs credentials, and `ended` lists the work of anonymous callers that this stops. The cluster stores only a hash of the secret.',
       request: { body: { content: json(keySpecSchema, KEY_SPEC), required: true } },
       responses: { 201: jsonResponse('Created.', createdKeySchema, etagHeaders) },
       problems: [...INVALID_BODY, ...CHANGE_CODES],
@@ -113,13 +117,15 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
       const expiresAtMs = expiresAt === undefined ? undefined : parseTimestamp(expiresAt)
-      const created = await c.env.ports.access.createKey(
-        { ...spec, limits, expiresAtMs },
-        authorOf(c.env.principal),
+      const [created, ended] = await closingCluster(c.env, () =>
+        c.env.ports.access.createKey({ ...spec, limits, expiresAtMs }, authorOf(c.env.principal)),
       )
       c.env.changes?.set('keyId', created.value.id)
       c.header('ETag', etagOf(created.value))
-      return c.json({ key: created.text, ...changedKeyJson(created) }, 201)
+      return c.json(
+        { key: created.text, ...changedKeyJson(created), ended: ended && ownedWorkJson(ended) },
+        201,
+      )
     },
   }),
   endpoint({
@@ -216,7 +222,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       access: 'admin',
       summary: 'Revoke a key and its tokens',
       description:
-        'Responds when all live brokers reject the key and have ended its open connections. This cannot be undone.',
+        'Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. `ended` lists the transactions that it aborts, and the schedules and webhooks that it stops.',
       request: { params: keyParams, headers: ifMatch },
       responses: { 200: jsonResponse('Revoked.', changedKeySchema) },
       problems: ['not-found', 'etag-mismatch', ...CHANGE_CODES],
@@ -224,9 +230,11 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
       const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
-      const revoked = await c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal))
+      const [revoked, ended] = await endingWork(c.env, `key:${id}`, () =>
+        c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal)),
+      )
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
-      return c.json(changedKeyJson(revoked), 200)
+      return c.json({ ...changedKeyJson(revoked), ended: ownedWorkJson(ended) }, 200)
     },
   }),
 ]

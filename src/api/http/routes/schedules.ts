@@ -30,7 +30,7 @@ import {
   SCHEDULING_CODES,
   timingOf,
 } from '../api/schedule-schemas.ts'
-import { count, listSchema, recordInputSchema, time } from '../api/schemas.ts'
+import { count, listSchema, ownerSchema, recordInputSchema, time } from '../api/schemas.ts'
 import { validateFields } from '../api/validation.ts'
 import { fieldError, parseRecordWith } from '../records/batch-body.ts'
 import { contextOf, withContext } from '../records/inherited-headers.ts'
@@ -79,6 +79,11 @@ const scheduleSchema = z
   .object({
     name: scheduleNameSchema,
     at: time('When the record is due next.'),
+    owner: ownerSchema,
+    problem: z
+      .string()
+      .optional()
+      .describe('Present while it is stopped, because its owner has lost a right. It keeps its record.'),
     ...recurringShape,
     ...recordShape,
   })
@@ -341,8 +346,11 @@ function parseSchedule({ body, incoming }: ApiRequest) {
   return { ...timing, placed: { ...placed, draft: withContext(placed.draft, contextOf(incoming)) } }
 }
 
-function scheduleJson({ name, dueMs, recurrence, record }: ShownSchedule, isEncoded: boolean): string {
-  const members = { name, at: timeText(dueMs), ...recurrence }
+function scheduleJson(
+  { name, dueMs, recurrence, owner, problem, record }: ShownSchedule,
+  isEncoded: boolean,
+): string {
+  const members = { name, at: timeText(dueMs), ...recurrence, owner, problem }
   if (record === undefined || isEncoded) return JSON.stringify({ ...members, encoded: record })
   const draft = decodeScheduled(record)
   return draftJson({ ...members, partition: draft.partition }, draft)

@@ -7,6 +7,7 @@ import {
 import { ProducerSession } from '../../service/transactions/producer-session.ts'
 import {
   authorizeTransactionalId,
+  initProducer,
   transactionalProducer,
 } from '../../service/transactions/transactional-ids.ts'
 import { KafkaNodes, type KafkaNode } from '../brokers.ts'
@@ -72,12 +73,10 @@ export const initProducerId = kafkaApi('InitProducerId', {
     if (producerId < 0 !== epoch < 0)
       throw new KafkaError('INVALID_REQUEST', 'The request has only one of producer id and epoch.')
     const previous = producerId < 0 ? undefined : { producerId, epoch }
-    return transactions
-      .init({ id, timeoutMs, previous, holder: caller.meter.holder })
-      .then(responseWith, (error) => ({
-        ...NO_PRODUCER,
-        ...coordinatorFailure(call, error, FENCED_FROM.init),
-      }))
+    return initProducer(caller, { id, timeoutMs, previous }).then(responseWith, (error) => ({
+      ...NO_PRODUCER,
+      ...coordinatorFailure(call, error, FENCED_FROM.init),
+    }))
   },
   reject: (_request, failure) => ({ ...NO_PRODUCER, ...failure }),
 })

@@ -103,9 +103,8 @@ function selectorOf(request: Request<'ListTransactions'>, { caller }: KafkaCall)
       (states.size === 0 || states.has(STATE_NAMES[state])) &&
       (producerIds.size === 0 || producerIds.has(producerId)) &&
       (durationFilter < 0 || startedAtMs < startedBeforeMs) &&
-      maySeeTransaction(caller, id) &&
       matches(id, steps)
-    return withRegexErrors(() => part.filter(isSelected))
+    return withRegexErrors(() => part.filter((each) => maySeeTransaction(caller, each) && isSelected(each)))
   }
 }
 

@@ -17,6 +17,7 @@ import { authorizeGroupChange, findKafkaGroup } from './kafka-admin.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupChange } from './kafka-offsets.ts'
 import { resolvePositions } from './lookup.ts'
+import { authorizeOutflow } from './outflow.ts'
 
 /** Kafka keeps the settings of groups at its controller, so its clients do not retry them while a shard has no leader. */
 const SETTINGS_WAIT_MS = 15_000
@@ -66,6 +67,7 @@ export async function seekShareQueue(
   const { groups, kafkaConsumers } = caller.ports
   caller.authorize({ rule: 'manage', topic: topic.name })
   const ref = { ...kafkaGroupRef(caller, name), topic }
+  await authorizeOutflow(caller, ref)
   if ((await groups.find(ref))?.mode === 'queue') {
     await groups.alter(ref, { seek }, undefined)
     return auditSuccess(caller, groupChange('seekGroup', topic.name, name, { positions: seek }))
@@ -113,6 +115,8 @@ export async function changeKafkaSettings(
   const found = await findKafkaGroup(caller, name)
   const groups = isKafkaRejection(found) ? [] : found.groups
   authorizeGroupChange(caller, name, groups)
+  for (const { topic } of groups)
+    await authorizeOutflow(caller, { ...kafkaGroupRef(caller, name), topic: await findTopic(caller, topic) })
   if (isDryRun) return
   const ref = kafkaGroupRef(caller, name)
   await ports.kafkaConsumers.configure(ref, changes)

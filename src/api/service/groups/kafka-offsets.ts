@@ -12,6 +12,7 @@ import type { Caller } from '../caller.ts'
 import { findTopics } from '../topics.ts'
 import { kafkaGroupRef, payForGroupData } from './kafka-members.ts'
 import { groupSegment } from './lookup.ts'
+import { authorizeOutflow } from './outflow.ts'
 
 /** A consumer that assigns its partitions itself commits like an operator who seeks, so either may commit. */
 const NEEDS = { commit: 'create-group', read: 'see-group', delete: 'manage' } satisfies Record<
@@ -54,6 +55,7 @@ export async function commitKafkaOffsets(
   const { topics } = commit
   for (const { topic } of topics) caller.authorize({ rule: NEEDS.commit, topic: topic.name, group })
   const ref = kafkaGroupRef(caller, group)
+  for (const { topic } of topics) await authorizeOutflow(caller, { ...ref, topic })
   const stored = { ...commit, topics: topics.map(({ topic, offsets }) => [topic.name, offsets]) }
   if (payForGroupData(caller, stored) > KAFKA_GROUP_LIMITS.groupBytes)
     return { rejected: 'INVALID_COMMIT_OFFSET_SIZE' }
@@ -97,8 +99,10 @@ export async function deleteKafkaOffsets(
   // Even the answer to an empty list tells whether the group exists.
   if (topics.length === 0) caller.authorize({ rule: 'join', group })
   for (const { topic } of topics) caller.authorize({ rule: NEEDS.delete, topic: topic.name, group })
+  const ref = kafkaGroupRef(caller, group)
+  for (const { topic } of topics) await authorizeOutflow(caller, { ...ref, topic })
   const result = await caller.ports.kafkaGroups.deleteOffsets(
-    kafkaGroupRef(caller, group),
+    ref,
     topics.map(({ topic, partitions }) => ({ topicId: topic.id, partitions })),
   )
   if (isKafkaRejection(result)) return result

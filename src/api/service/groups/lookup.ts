@@ -18,6 +18,7 @@ import { parseFrom } from '../read/start-position.ts'
 import { resolvePlan, type FreshnessOf } from '../read/start.ts'
 import { positionList } from '../read/subscription.ts'
 import { checkName, findTopic } from '../topics.ts'
+import { authorizeOutflow } from './outflow.ts'
 
 export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 
@@ -120,6 +121,7 @@ export async function createOnFirstUse(
       { hint: sh`Create it: curl -X PUT ${hintUrl(caller) + path} ${body}` },
     )
   }
+  await authorizeOutflow(caller, ref)
   const starts = await resolvePositions(caller, topic, from)
   caller.authorize(consumeNeed({ topic: topic.name, group: name }))
   const create = () => caller.ports.groups.create(ref, { mode, selection, config, starts })

@@ -1,6 +1,6 @@
 // The rules for webhooks. A webhook is a definition and a consumer group, and these functions keep the two together.
 import { hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
-import { authorOf, groupOf } from '../../../services/access/principal.ts'
+import { authorOf } from '../../../services/access/principal.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
 import { webhookGroup } from '../../../services/groups/port/name.ts'
@@ -51,11 +51,7 @@ export async function putWebhook(
 ): Promise<string | undefined> {
   const { ports, principal } = caller
   const { from, selection, config, ...receiver } = change
-  const owner = {
-    id: principal.id,
-    group: groupOf(principal),
-    readBytesPerSecond: principal.limits.readBytesPerSecond,
-  }
+  const owner = ports.access.ownerOf(principal)
   const [spec, by, group] = [{ ...receiver, owner }, authorOf(principal), groupRefOf(caller, ref)]
   await ports.webhooks.check(ref, spec, by)
   const existing = await ports.groups.find(group)
@@ -108,7 +104,7 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
       return errors.find(({ reason }) => reason !== undefined)?.reason
     }
     const failure = hasFailure ? ((await reasonAmong('waiting')) ?? (await reasonAmong('parked'))) : undefined
-    return { verdict: group.verdict, group, failure }
+    return { verdict: stoppedVerdict(webhook) ?? group.verdict, group, failure }
   } catch (error) {
     ignoreExpected(error)
     const [state, message] = hasCode(error, 'group-not-found')
@@ -120,6 +116,12 @@ export async function webhookStatus(caller: Caller, webhook: WebhookInfo): Promi
     const verdict = { state, level: GROUP_STATES[state].level, message }
     return { verdict, group: undefined, failure: undefined }
   }
+}
+
+function stoppedVerdict({ whyStopped }: WebhookInfo): GroupVerdict | undefined {
+  if (whyStopped === undefined) return undefined
+  const message = `It sends nothing, and keeps its position. ${whyStopped} Put the webhook again, or let a key take it over: synod key take-over`
+  return { state: 'blocked', level: GROUP_STATES.blocked.level, message }
 }
 
 function groupRefOf({ meter }: Caller, { topic, name }: WebhookRef): GroupRef {

@@ -48,7 +48,7 @@ export function keyProducerOptions<
   if (idempotency === undefined) return options
   // Clients cannot choose such a name, because it contains a space.
   const own = (name: string) =>
-    `caller ${hash('sha256', JSON.stringify([...ownerOf(caller.principal), name]), 'base64url')}`
+    `caller ${hash('sha256', JSON.stringify([...idempotencyScope(caller.principal), name]), 'base64url')}`
   return {
     ...options,
     idempotency:
@@ -63,7 +63,7 @@ export function wholeTopicNeeded({ principal }: Caller, topic: Topic, hint: stri
 }
 
 /** All tokens of a key have its id, and their subject is optional. A renewed token has the same subject and grants. */
-export function ownerOf({ id, identity }: Principal): unknown[] {
+export function idempotencyScope({ id, identity }: Principal): unknown[] {
   if (identity.kind !== 'token') return [id]
   return [id, identity.subject, identity.grants?.filter((grant) => grant.startsWith('produce:')).toSorted()]
 }

@@ -16,7 +16,7 @@ import type {
 } from '../../../services/schedules/port/schedules.ts'
 import type { Caller } from '../caller.ts'
 import { findTopic } from '../topics.ts'
-import { isKeyProducer, ownerOf } from './key-producers.ts'
+import { isKeyProducer, idempotencyScope } from './key-producers.ts'
 import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 
 // The rules for callers of `Schedules`. A caller that may produce a record may schedule it. Only a reader gets it back.
@@ -63,11 +63,12 @@ export async function scheduleRecord(
   if (timing.recurrence !== undefined) caller.meter.pay('requestsPerSecond', CRON_COST)
   // A generated name comes from the id, so even a request without a key has one.
   const key = idempotency?.key ?? (given === undefined ? randomUUID() : undefined)
-  const requestId = key === undefined ? '' : digestOf([...ownerOf(caller.principal), key])
+  const requestId = key === undefined ? '' : digestOf([...idempotencyScope(caller.principal), key])
   const name = given ?? GENERATED_NAME_PREFIX + requestId
   const request = {
     ...timing,
     name,
+    owner: caller.ports.access.ownerOf(caller.principal),
     record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
     requestId,
     fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),
@@ -96,10 +97,13 @@ export async function changeSchedule(
   const keys = isKeyProducer(caller, topic)
     ? grantedKeys(caller.principal.grants, 'produce', topicName)
     : undefined
-  const [{ schedules }, { holder }] = [caller.ports, caller.meter]
-  return change === 'cancel'
-    ? schedules.cancel(topic, { name, keys }, holder)
-    : schedules.move(topic, { name, keys, ...change }, holder)
+  const { ports, meter } = caller
+  if (change === 'cancel') return ports.schedules.cancel(topic, { name, keys }, meter.holder)
+  // The firing is charged to the owner. A caller could otherwise get around its own limit with another owner's schedule.
+  meter.check('produceBytesPerSecond')
+  const moved = await ports.schedules.move(topic, { name, keys, ...change }, meter.holder)
+  meter.pay('produceBytesPerSecond', moved.hastenedBytes ?? 0)
+  return moved
 }
 
 /** A schedule as one caller may see it. */

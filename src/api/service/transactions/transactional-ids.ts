@@ -1,21 +1,36 @@
 import { rejectInternalTopic, SynodError } from '../../../base/errors.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { permits } from '../../../services/access/requirements.ts'
+import { ownerKey } from '../../../services/access/owner.ts'
+import { mayUseTransactionalId, permits } from '../../../services/access/requirements.ts'
 import {
   TRANSACTION_LIMITS,
+  type InitRequest,
   type ProducerEpoch,
   type TransactionalProducer,
   type TransactionStatus,
+  type TransactionSummary,
 } from '../../../services/transactions/port/transactions.ts'
 import type { Caller } from '../caller.ts'
+import { withVisibleTopics } from './open-transactions.ts'
 
-// The rules for producers that keep a transaction open across requests. Their ids share the grant `join` with groups.
+// The rules for producers that keep a transaction open across requests. The coordinator checks who owns an id.
 
-/** A caller that may use an id can fence its producer. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
+/** For an id that is free, or the caller's own. Errors: 'invalid-parameter', and those of `Caller.authorize`. */
 export function authorizeTransactionalId(caller: Caller, id: string): void {
-  caller.authorize({ rule: 'join', group: id })
+  caller.authorize({ rule: 'known' })
+  if (!mayUseTransactionalId(caller.principal.grants, id)) caller.authorize({ rule: 'transact', group: id })
   checkTransactionalId(id)
+}
+
+/** For a caller that has passed `authorizeTransactionalId`. Errors: those of `Transactions.init`. */
+export async function initProducer(
+  { ports, principal, meter }: Caller,
+  request: Pick<InitRequest, 'id' | 'timeoutMs' | 'previous'>,
+): Promise<ProducerEpoch> {
+  const mayTakeOver = permits(principal.grants, 'transact', { group: request.id })
+  const owner = ports.access.ownerOf(principal)
+  return ports.transactions.init({ ...request, owner, mayTakeOver, holder: meter.holder })
 }
 
 /** Errors: those of `authorizeTransactionalId`. */
@@ -25,7 +40,8 @@ export function transactionalProducer(
   { producerId, epoch }: ProducerEpoch,
 ): TransactionalProducer {
   authorizeTransactionalId(caller, id)
-  return { id, producerId, epoch, holder: caller.meter.holder }
+  const owner = caller.ports.access.ownerOf(caller.principal)
+  return { id, producerId, epoch, owner, holder: caller.meter.holder }
 }
 
 /**
@@ -44,8 +60,10 @@ export async function groupParticipant(caller: Caller, name: string): Promise<Gr
   return (await caller.ports.kafkaGroups.locate(name)).shard
 }
 
-export function maySeeTransaction({ principal }: Caller, id: string): boolean {
-  return permits(principal.grants, 'see-transaction', { group: id })
+export function maySeeTransaction({ principal, ports }: Caller, { id, owner }: TransactionSummary): boolean {
+  if (permits(principal.grants, 'see-transaction', { group: id })) return true
+  const isOwn = owner.id === principal.id && ownerKey(owner) === ownerKey(ports.access.ownerOf(principal))
+  return isOwn && mayUseTransactionalId(principal.grants, id)
 }
 
 /** It leaves out the topics that the caller may not see. Errors: those of `authorizeTransactionalId`. */
@@ -53,11 +71,12 @@ export async function describeTransaction(
   caller: Caller,
   id: string,
 ): Promise<TransactionStatus | undefined> {
-  caller.authorize({ rule: 'see-transaction', group: id })
+  const need = { rule: 'see-transaction', group: id } as const
+  caller.authorize(mayUseTransactionalId(caller.principal.grants, id) ? { rule: 'known' } : need)
   checkTransactionalId(id)
   const status = await caller.ports.transactions.describe(id, caller.meter.holder)
-  const isVisible = ({ topic }: { topic: string }) => permits(caller.principal.grants, 'see-topic', { topic })
-  return status && { ...status, partitions: status.partitions.filter(isVisible) }
+  if (status !== undefined && !maySeeTransaction(caller, status)) caller.authorize(need)
+  return status && withVisibleTopics(caller, status)
 }
 
 function checkTransactionalId(id: string): void {

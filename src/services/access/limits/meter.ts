@@ -1,4 +1,5 @@
-import { ANONYMOUS, groupOf, holderOf, type Principal } from '../principal.ts'
+import type { Owner, OwnerRights } from '../owner.ts'
+import { ANONYMOUS, groupOf, holderOf, UNKNOWN_CALLER, type Principal } from '../principal.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { networkOf, type Holder } from '../../../base/pools/holder.ts'
 import { sleep } from '../../../base/time/clock.ts'
@@ -176,4 +177,9 @@ export class Meter {
       },
     )
   }
+}
+
+/** Applies an owner's present limits to its work. */
+export function ownerMeter(usage: UsageTable, { id, group }: Owner, { limits }: OwnerRights): Meter {
+  return new Meter(usage, { ...UNKNOWN_CALLER, id, limits }, group)
 }

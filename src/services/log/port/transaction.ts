@@ -6,6 +6,19 @@ export interface TransactionRef {
   readonly serial: number
 }
 
+export const TRANSACTION_NAME = /^[\da-z]{1,11}-\d{1,16}$/
+
+/** For people. A participant can name a transaction this way without asking its coordinator. */
+export function transactionName({ producerId, serial }: TransactionRef): string {
+  return `${producerId.toString(36)}-${serial}`
+}
+
+/** For a text that matches `TRANSACTION_NAME`. */
+export function parseTransactionName(name: string): TransactionRef {
+  const [producer, serial] = name.split('-')
+  return { producerId: Number.parseInt(producer!, 36), serial: Number(serial) }
+}
+
 /** Tells a participant how a transaction has ended. It may arrive late, more than once, or without any write before it. */
 export interface Marker extends TransactionRef {
   readonly isCommit: boolean

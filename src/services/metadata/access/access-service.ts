@@ -5,6 +5,7 @@ import type { TokenSpec } from '../../access/derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
 import { CredentialUse } from '../../access/credential-use.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
+import { ownerOf, type Owner, type OwnerRights } from '../../access/owner.ts'
 import type { Access, ChangeListener, Propagated } from '../../access/port.ts'
 import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
 import { scramVerifiers } from '../../access/scram.ts'
@@ -153,6 +154,14 @@ export class AccessService implements Access {
 
   resolve(identity: Identity): Principal {
     return this.#authenticator.resolve(identity)
+  }
+
+  ownerOf(principal: Principal): Owner {
+    return ownerOf(principal, this.issuers())
+  }
+
+  rightsOf(owner: Owner): OwnerRights | string {
+    return this.#authenticator.rightsOf(owner)
   }
 
   createToken(principal: Principal, spec: TokenSpec): ReturnType<Access['createToken']> {

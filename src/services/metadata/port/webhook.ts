@@ -1,3 +1,5 @@
+import type { Owner } from '../../access/owner.ts'
+
 export const WEBHOOK_NAME = /^\w[\w.-]{0,127}$/
 export const WEBHOOK_NAME_HINT =
   'Use 1 to 128 letters, digits, dots, underscores and dashes. Do not begin with a dot or a dash.'
@@ -6,15 +8,6 @@ export const WEBHOOK_SECRET = /^whsec_(?:[A-Za-z0-9+/]{4}){8,21}(?:[A-Za-z0-9+/]
 
 /** Replicas enforce these bounds while they apply commands, so changing one needs a new feature level. */
 export const WEBHOOK_LIMITS = { perOwner: 1_000, perCluster: 5_000, formerSecrets: 4 } as const
-
-/** The caller that has last put a webhook. Brokers charge its requests to that caller. */
-export interface WebhookOwner {
-  /** The id of its principal. */
-  readonly id: string
-  /** Its key or issuer, which can create principals at will. */
-  readonly group: string
-  readonly readBytesPerSecond?: number | undefined
-}
 
 /** A webhook as the metadata stores it. Its consumer group has its position, and all settings of the delivery. */
 export interface Webhook {
@@ -26,7 +19,8 @@ export interface Webhook {
   readonly secret: string
   /** Newest first. Each also signs until `untilMs`, in epoch milliseconds. */
   readonly formerSecrets: readonly { readonly secret: string; readonly untilMs: number }[]
-  readonly owner: WebhookOwner
+  /** The caller that has last put it, or the key that has taken it over. */
+  readonly owner: Owner
   readonly createdAtMs: number
 }
 

@@ -2,6 +2,7 @@ import type { GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { KeyPattern } from '../../access/key-patterns.ts'
+import type { Owner } from '../../access/owner.ts'
 import type { TextOrBytes } from '../../log/port/record.ts'
 
 export const SCHEDULE_YEARS_MAX = 10
@@ -31,18 +32,27 @@ export interface Schedules {
   cancel(topic: Topic, target: ScheduleTarget, holder: Holder): Promise<ScheduleChange>
   /**
    * Changes only when a schedule is due next. A recurring one then continues with its turns. Errors: 'schedule-not-found',
-   * 'clocks-disagree', and 'invalid-field' for a time that is out of reach.
+   * 'forbidden' if that would hasten a stopped schedule, 'clocks-disagree', and 'invalid-field' for a time that is out of reach.
    */
   move(topic: Topic, request: ScheduleTarget & DueTime, holder: Holder): Promise<ScheduleChange>
   /** Errors: 'schedule-not-found'. */
   get(topic: Topic, name: string, holder: Holder): Promise<Schedule>
   /** By due time, and then in the order of their last changes. */
   list(topic: Topic, query: ScheduleQuery, holder: Holder): Promise<SchedulePage>
+  /** `group` is that of an `Owner`. Sorted by topic. */
+  ownedBy(group: string, holder: Holder): Promise<OwnedSchedules[]>
+  /** Gives all schedules of the owners in `group` to another owner, and changes nothing else. Errors: 'too-many-schedules'. */
+  transfer(group: string, to: Owner, holder: Holder): Promise<void>
   /**
    * Cancels the schedules whose records have these keys, and those of deleted topics. Returns the parts of the internal log that
    * may still hold their bytes.
    */
   erase(topic: Topic | undefined, keys: readonly TextOrBytes[], holder: Holder): Promise<ScheduleLogEnd[]>
+}
+
+export interface OwnedSchedules {
+  readonly topic: string
+  readonly count: number
 }
 
 export interface Recurrence {
@@ -64,6 +74,7 @@ export interface ScheduleTiming extends DueTime {
 
 export interface PutSchedule extends ScheduleTiming {
   readonly name: string
+  readonly owner: Owner
   /** From `encodeScheduled`. */
   readonly record: string
   /**
@@ -85,6 +96,8 @@ export interface ScheduleTarget {
 
 export interface ScheduleChange {
   readonly outcome: 'created' | 'replaced' | 'duplicate' | 'moved' | 'cancelled' | 'too-late'
+  /** The size of the record, if a move has made it due sooner. */
+  readonly hastenedBytes?: number | undefined
   /** In epoch milliseconds. */
   readonly dueMs: number
 }
@@ -94,6 +107,10 @@ export interface Schedule {
   /** In epoch milliseconds. */
   readonly dueMs: number
   readonly recurrence?: Recurrence | undefined
+  /** The id of its owner. */
+  readonly owner: string
+  /** Set while its owner lacks the right to append the record. */
+  readonly problem?: string | undefined
   /** For `decodeScheduled`. */
   readonly record: string
 }

@@ -1,7 +1,8 @@
 import type { GroupId } from '../../../base/ids.ts'
+import type { Owner } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import type { ProducerEpoch } from '../port/transactions.ts'
-import type { Owner } from './room.ts'
+import type { Account } from './room.ts'
 
 // Each command is safe to repeat, because the router sends it again after a lost reply.
 
@@ -11,9 +12,14 @@ interface WithFreshId {
   readonly freshId: number
 }
 
+export const ANY_OWNER = '*'
+
 export interface InitCommand extends WithFreshId {
   readonly kind: 'init'
+  readonly account: Account
   readonly owner: Owner
+  /** The `ownerKey` of another owner from whom it may take the id, or `ANY_OWNER`. */
+  readonly takesFrom?: string | undefined
   readonly timeoutMs: number
   readonly previous?: ProducerEpoch | undefined
 }
@@ -21,19 +27,25 @@ export interface InitCommand extends WithFreshId {
 /** Begins a transaction of one call. */
 export interface BeginCommand extends WithFreshId {
   readonly kind: 'begin'
-  readonly owner: Owner
+  readonly account: Account
+  readonly owner?: Owner | undefined
   readonly participants: readonly GroupId[]
   /** Only with an idempotency key. */
   readonly fingerprint?: string | undefined
 }
 
-export interface EnlistCommand extends ProducerEpoch {
+interface FromProducer extends ProducerEpoch {
+  /** The `ownerKey` of the caller. A transaction of one call needs none, because only that call can reach it. */
+  readonly sender?: string | undefined
+}
+
+export interface EnlistCommand extends FromProducer {
   readonly kind: 'enlist'
   readonly id: string
   readonly participants: readonly GroupId[]
 }
 
-export interface EndCommand extends ProducerEpoch, WithFreshId {
+export interface EndCommand extends FromProducer, WithFreshId {
   readonly kind: 'end'
   readonly isCommit: boolean
   /** Without it, the end raises the epoch. */
@@ -45,6 +57,8 @@ export type ProducerCommand = InitCommand | BeginCommand | EnlistCommand | EndCo
 
 export type TransactionCommand =
   | ProducerCommand
+  /** Ends an open transaction as its timeout would. */
+  | ({ readonly kind: 'abort' } & TransactionRef)
   /** All participants have applied the marker. */
   | { readonly kind: 'done'; readonly serial: number }
   /** Only advances the time. */
@@ -56,18 +70,28 @@ type FieldsOf<Kind> = Record<Exclude<keyof Extract<TransactionCommand, { kind: K
 
 /** The replicated fields of each command, for the list of its feature level. */
 export const TRANSACTION_COMMANDS: { readonly [Kind in TransactionCommand['kind']]: FieldsOf<Kind> } = {
-  init: { id: true, freshId: true, owner: true, timeoutMs: true, previous: true },
-  begin: { id: true, freshId: true, owner: true, participants: true, fingerprint: true },
-  enlist: { id: true, producerId: true, epoch: true, participants: true },
+  init: {
+    id: true,
+    freshId: true,
+    account: true,
+    owner: true,
+    takesFrom: true,
+    timeoutMs: true,
+    previous: true,
+  },
+  begin: { id: true, freshId: true, account: true, owner: true, participants: true, fingerprint: true },
+  enlist: { id: true, producerId: true, epoch: true, sender: true, participants: true },
   end: {
     id: true,
     producerId: true,
     epoch: true,
+    sender: true,
     freshId: true,
     isCommit: true,
     serial: true,
     receipts: true,
   },
+  abort: { producerId: true, serial: true },
   done: { serial: true },
   tick: {},
   recover: {},
@@ -82,6 +106,7 @@ export interface ProducerGrant extends ProducerEpoch, TransactionRef {
 export type RefusalCause =
   | 'unknown-producer'
   | 'fenced'
+  | 'other-owner'
   /** The markers of the previous transaction are on their way. */
   | 'busy'
   | 'not-open'

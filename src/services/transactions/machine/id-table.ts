@@ -3,8 +3,9 @@ import type { GroupId } from '../../../base/ids.ts'
 import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
 import type { StoredState } from '../../../replication/replica/row-machine.ts'
 import { Table } from '../../../replication/replica/table.ts'
+import type { Owner } from '../../access/owner.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
-import { ownerName, Room, type Owner } from './room.ts'
+import { accountName, Room, type Account } from './room.ts'
 
 /** The first letter of each id. It keeps Kafka's ids apart from those of the transactions of one call. */
 export const ID_PREFIX = { kafka: 'k', single: 's' } as const
@@ -24,7 +25,10 @@ export interface Unfinished {
 /** What a shard knows about one id. It is immutable, and stored as JSON. */
 export interface IdState extends ProducerEpoch {
   readonly id: string
-  readonly owner: Owner
+  /** Whose room it takes. */
+  readonly account: Account
+  /** Undefined for a transaction of the brokers themselves. */
+  readonly owner?: Owner | undefined
   /** The `freshId` of the latest `init` or `begin`. */
   readonly request: number
   readonly timeoutMs: number
@@ -43,9 +47,10 @@ export interface IdState extends ProducerEpoch {
 /** The stored fields, also the nested ones. Their order is fixed, so that equal states give equal rows on all replicas. */
 // oxfmt-ignore
 export const ID_FIELDS = Object.keys({
-  id: 0, owner: 0, request: 0, timeoutMs: 0, usedAtMs: 0, producerId: 0, epoch: 0, serial: 0, unfinished: 0, participants: 0,
+  id: 0, account: 0, request: 0, timeoutMs: 0, usedAtMs: 0, producerId: 0, epoch: 0, serial: 0, unfinished: 0, participants: 0,
   startedAtMs: 0, deadline: 0, isCommit: 0, last: 0, by: 0, previous: 0, fingerprint: 0, receipts: 0,
-} satisfies Record<keyof IdState | keyof Unfinished | keyof NonNullable<IdState['last']>, 0>)
+  owner: 0, group: 0, subject: 0, matched: 0, names: 0, issuedAtMs: 0,
+} satisfies Record<keyof IdState | keyof Owner | keyof Unfinished | keyof NonNullable<IdState['last']>, 0>)
 
 export function isSingle({ id }: Pick<IdState, 'id'>): boolean {
   return id.startsWith(ID_PREFIX.single)
@@ -64,11 +69,15 @@ const STATE_BYTES = 400
 const UNFINISHED_BYTES = 48 * 1024
 const PARTICIPANT_BYTES = 32
 
-/** What it takes of its owner's room. */
-export function stateBytes({ id, owner, unfinished, receipts = '' }: IdState): number {
+/** What it takes of its account's room. */
+export function stateBytes({ id, account, owner, unfinished, receipts = '' }: IdState): number {
   const openBytes =
     unfinished === undefined ? 0 : UNFINISHED_BYTES + PARTICIPANT_BYTES * unfinished.participants.length
-  return STATE_BYTES + id.length + owner[0].length + owner[1].length + openBytes + receipts.length
+  // Keys and the subjects of their tokens are in the account already.
+  const ownerBytes = owner?.matched === undefined ? 0 : JSON.stringify(owner).length
+  return (
+    STATE_BYTES + id.length + account[0].length + account[1].length + ownerBytes + openBytes + receipts.length
+  )
 }
 
 /** Equal times are ordered by id, so that a restored replica picks the same ids as the others. */
@@ -83,7 +92,7 @@ export class IdTable extends Table<string, IdState> {
   readonly timeouts = byTime()
   /** The ids without a transaction, in epoch milliseconds. */
   readonly expiries = byTime()
-  /** Those of them that are Kafka's, by owner and by their last use. */
+  /** Those of them that are Kafka's, by account and by their last use. */
   readonly #idle = new Map<string, DeadlineHeap<string>>()
 
   constructor(stored: StoredState, tag: number) {
@@ -98,9 +107,9 @@ export class IdTable extends Table<string, IdState> {
     })
   }
 
-  /** Of the owner's transactional ids. */
-  longestIdle(owner: Owner): IdState | undefined {
-    const id = this.#idle.get(ownerName(owner))?.first
+  /** Of the account's transactional ids. */
+  longestIdle(account: Account): IdState | undefined {
+    const id = this.#idle.get(accountName(account))?.first
     return id === undefined ? undefined : this.get(id)
   }
 
@@ -110,25 +119,25 @@ export class IdTable extends Table<string, IdState> {
   }
 
   #add(state: IdState): void {
-    const { id, owner, usedAtMs } = state
-    this.room.add(owner, stateBytes(state))
+    const { id, account, usedAtMs } = state
+    this.room.add(account, stateBytes(state))
     if (isOpen(state)) this.timeouts.set(id, state.unfinished.deadline)
     if (state.unfinished !== undefined) return void this.unfinished.set(state.serial, state)
     if (isSingle(state)) return this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.receiptsMs)
     this.expiries.set(id, usedAtMs + TRANSACTION_LIMITS.idleIdMs)
-    const idle = this.#idle.get(ownerName(owner)) ?? byTime()
+    const idle = this.#idle.get(accountName(account)) ?? byTime()
     idle.set(id, usedAtMs)
-    this.#idle.set(ownerName(owner), idle)
+    this.#idle.set(accountName(account), idle)
   }
 
   #remove(state: IdState): void {
-    const { id, owner } = state
-    this.room.add(owner, -stateBytes(state))
+    const { id, account } = state
+    this.room.add(account, -stateBytes(state))
     this.unfinished.delete(state.serial)
     this.timeouts.delete(id)
     this.expiries.delete(id)
-    const idle = this.#idle.get(ownerName(owner))
+    const idle = this.#idle.get(accountName(account))
     idle?.delete(id)
-    if (idle?.size === 0) this.#idle.delete(ownerName(owner))
+    if (idle?.size === 0) this.#idle.delete(accountName(account))
   }
 }

@@ -1,12 +1,12 @@
 /** The `group` and the `caller` of a `Holder`. */
-export type Owner = readonly [group: string, caller: string]
+export type Account = readonly [group: string, caller: string]
 
 /** For each shard. Replicas must agree on it, so a change needs a feature level. */
 const ROOM_BYTES = 32 * 1024 * 1024
-/** The part that one owner may take of what the others have left. So a greedy one always leaves room for the next. */
+/** The part that one account may take of what the others have left. So a greedy one always leaves room for the next. */
 const SHARE = 7 / 8
 
-/** Counts the memory of a shard's rows by owner. Like a pool, it compares groups first, and then their callers. */
+/** Counts the memory of a shard's rows by account. Like a pool, it compares groups first, and then their callers. */
 export class Room {
   readonly #bytes = new Map<string, number>()
   readonly #capacity: number
@@ -16,17 +16,17 @@ export class Room {
     this.#capacity = capacity
   }
 
-  add([group, caller]: Owner, bytes: number): void {
+  add([group, caller]: Account, bytes: number): void {
     this.#total += bytes
-    for (const name of [group, ownerName([group, caller])]) {
+    for (const name of [group, accountName([group, caller])]) {
       const sum = this.#of(name) + bytes
       if (sum === 0) this.#bytes.delete(name)
       else this.#bytes.set(name, sum)
     }
   }
 
-  fits(owner: Owner, bytes: number): boolean {
-    const [ofGroup, own] = [this.#of(owner[0]), this.#of(ownerName(owner))]
+  fits(account: Account, bytes: number): boolean {
+    const [ofGroup, own] = [this.#of(account[0]), this.#of(accountName(account))]
     const forGroup = SHARE * (this.#capacity - (this.#total - ofGroup))
     return own + bytes <= SHARE * (forGroup - (ofGroup - own))
   }
@@ -36,6 +36,6 @@ export class Room {
   }
 }
 
-export function ownerName(owner: Owner): string {
-  return owner.join('\n')
+export function accountName(account: Account): string {
+  return account.join('\n')
 }

@@ -3,9 +3,11 @@ import type { GroupId } from '../../../base/ids.ts'
 import { Cell, RowMachine } from '../../../replication/replica/row-machine.ts'
 import { ENTRY_KIND, type Entry } from '../../../replication/replica/state-machine.ts'
 import { readCommands } from '../../../replication/shards/command-entries.ts'
+import { ownerKey } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 import { TRANSACTION_LIMITS, type ProducerEpoch } from '../port/transactions.ts'
 import {
+  ANY_OWNER,
   TRANSACTION_COMMANDS,
   type BeginCommand,
   type EndCommand,
@@ -20,7 +22,7 @@ import { IdTable, isEnding, isOpen, isSingle, stateBytes, type IdState } from '.
 
 /** Kafka's epochs have 16 bits with a sign. The last one is kept for a timeout, which cannot draw a new producer id. */
 export const EPOCH_MAX = 32_766
-/** An owner without room loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
+/** An account without room loses its ids that have been idle for this long. Flink, for one, leaves many behind. */
 const EVICTABLE_MS = 10 * 60_000
 const EXPIRIES_PER_ENTRY = 1_000
 
@@ -102,18 +104,26 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
 
   #passTime(): void {
     const ids = this.#ids
-    for (const id of ids.timeouts.takeDue(this.#now.value)) {
-      const state = ids.get(id)!
-      // The producer does not know of the abort. With its old epoch it would commit the rest of its work as a new transaction.
-      const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
-      this.#save({ ...this.#decide(state, 'timed-out'), ...fenced })
-    }
+    for (const id of ids.timeouts.takeDue(this.#now.value)) this.#abortUnasked(ids.get(id)!, 'timed-out')
     for (
       let count = 0;
       count < EXPIRIES_PER_ENTRY && (this.nextExpiryMs ?? Infinity) <= this.#wallMs;
       count++
     )
       ids.delete(ids.expiries.first!)
+  }
+
+  /** The producer does not know of the abort. With its old epoch it would commit the rest of its work as a new transaction. */
+  #abortUnasked(state: IdState, outcome: Outcome): Verdict {
+    const fenced = { epoch: state.epoch + 1, previous: pairOf(state), last: { isCommit: false } }
+    return this.#save({ ...this.#decide(state, outcome), ...fenced })
+  }
+
+  #abort(transaction: TransactionRef): Verdict {
+    const state = this.unfinished.get(transaction.serial)
+    if (state === undefined || !this.holds(transaction) || state.unfinished!.isCommit === true)
+      return 'not-open'
+    return isOpen(state) ? this.#abortUnasked(state, 'aborted') : granted(state)
   }
 
   #execute(command: TransactionCommand): Verdict | undefined {
@@ -126,6 +136,8 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
         return this.#enlist(command)
       case 'end':
         return this.#end(command)
+      case 'abort':
+        return this.#abort(command)
       case 'done':
         this.#finish(command.serial)
         return undefined
@@ -138,26 +150,28 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     }
   }
 
-  #init({ id, owner, timeoutMs, freshId, previous }: InitCommand): Verdict {
+  #init({ id, account, owner, takesFrom, timeoutMs, freshId, previous }: InitCommand): Verdict {
     const state = this.get(id)
-    const fields = { id, owner, timeoutMs, request: freshId, usedAtMs: 0, previous, last: undefined }
+    const fields = { id, account, owner, timeoutMs, request: freshId, usedAtMs: 0, previous, last: undefined }
     if (state === undefined) {
       const created = { ...fields, producerId: freshId, epoch: 0, serial: 0 }
       return this.#makeRoom(created) ? this.#save(created) : 'no-room'
     }
+    const isOwn = belongsTo(state, ownerKey(owner))
+    if (!isOwn && takesFrom !== ANY_OWNER && !belongsTo(state, takesFrom)) return 'other-owner'
     if (state.request === freshId) return granted(state)
     if (previous !== undefined && !isSame(previous, state)) {
       if (!isSame(previous, state.previous)) return 'fenced'
       // The epoch was raised for this producer already. Raising it again would let a late request fence that producer.
-      if (state.epoch <= EPOCH_MAX) return granted(state)
+      if (isOwn && state.epoch <= EPOCH_MAX) return granted(state)
     }
     // The id is charged to its latest user. One without room may still take it over.
-    const keeper = this.#ids.room.fits(owner, stateBytes(state)) ? owner : state.owner
+    const keeper = this.#ids.room.fits(account, stateBytes(state)) ? account : state.account
     const aborted = isOpen(state) ? this.#decide(state, 'aborted') : state
-    return this.#save({ ...aborted, ...fields, owner: keeper, ...nextEpoch(state, freshId) })
+    return this.#save({ ...aborted, ...fields, account: keeper, ...nextEpoch(state, freshId) })
   }
 
-  #begin({ id, owner, freshId, participants, fingerprint }: BeginCommand): Verdict {
+  #begin({ id, account, owner, freshId, participants, fingerprint }: BeginCommand): Verdict {
     const state = this.get(id)
     if (state !== undefined) {
       const isCommitted = state.last?.isCommit === true
@@ -169,7 +183,10 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     }
     const timeoutMs = TRANSACTION_LIMITS.singleTimeoutMs
     const producer = { producerId: freshId, epoch: 0, request: freshId }
-    return this.#add({ id, owner, ...producer, timeoutMs, usedAtMs: 0, serial: 0, fingerprint }, participants)
+    return this.#add(
+      { id, account, owner, ...producer, timeoutMs, usedAtMs: 0, serial: 0, fingerprint },
+      participants,
+    )
   }
 
   #enlist({ id, participants, ...producer }: EnlistCommand): Verdict {
@@ -200,6 +217,7 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     const { id, serial, isCommit, freshId, receipts } = command
     const state = this.get(id)
     if (state === undefined) return 'unknown-producer'
+    if (!isSingle(state) && !belongsTo(state, command.sender)) return notOwner(state, command)
     const isStale = serial !== undefined && serial !== state.serial
     if (isStale && isSingle(state)) return 'stale'
     const current = this.#current(id, command)
@@ -225,10 +243,11 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     else this.#save({ ...state, unfinished: undefined })
   }
 
-  /** The state of the id, if the producer has its current epoch. */
-  #current(id: string, producer: ProducerEpoch): IdState | RefusalCause {
+  /** The state of the id, if the producer has its current epoch, and is its owner. */
+  #current(id: string, producer: ProducerEpoch & Pick<EndCommand, 'sender'>): IdState | RefusalCause {
     const state = this.get(id)
     if (state === undefined) return 'unknown-producer'
+    if (!isSingle(state) && !belongsTo(state, producer.sender)) return notOwner(state, producer)
     if (isSame(producer, state) && state.epoch <= EPOCH_MAX) return state
     const isKnown = [state, state.previous].some((each) => each?.producerId === producer.producerId)
     return isKnown ? 'fenced' : 'unknown-producer'
@@ -239,13 +258,13 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
     return { ...state, unfinished: { ...state.unfinished!, isCommit: outcome === 'committed' } }
   }
 
-  /** Whether the owner may store this state in place of the id's present one. */
+  /** Whether the account may store this state in place of the id's present one. */
   #makeRoom(state: IdState): boolean {
     const ids = this.#ids
     const before = ids.get(state.id)
     const bytes = stateBytes(state) - (before === undefined ? 0 : stateBytes(before))
-    while (bytes > 0 && !ids.room.fits(state.owner, bytes)) {
-      const idle = ids.longestIdle(state.owner)
+    while (bytes > 0 && !ids.room.fits(state.account, bytes)) {
+      const idle = ids.longestIdle(state.account)
       if (idle === undefined || this.#wallMs - idle.usedAtMs < EVICTABLE_MS) return false
       if (idle.id === state.id) this.#save(idle)
       else ids.delete(idle.id)
@@ -261,6 +280,15 @@ export class TransactionMachine extends RowMachine<AppliedCommands> {
 
 function granted({ producerId, epoch, serial }: IdState): ProducerGrant {
   return { producerId, epoch, serial }
+}
+
+function belongsTo({ owner }: IdState, key: string | undefined): boolean {
+  return owner !== undefined && ownerKey(owner) === key
+}
+
+/** A producer whose id was taken over must learn that it is fenced, as it would from a successor with the same key. */
+function notOwner(state: IdState, { producerId, epoch }: ProducerEpoch): RefusalCause {
+  return producerId === state.producerId && epoch < state.epoch ? 'fenced' : 'other-owner'
 }
 
 function repeated(state: IdState, isCommit: boolean): Verdict {

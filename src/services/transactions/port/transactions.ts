@@ -1,5 +1,6 @@
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import type { Holder } from '../../../base/pools/holder.ts'
+import type { Owner } from '../../access/owner.ts'
 import type { TransactionRef } from '../../log/port/transaction.ts'
 
 export const TRANSACTION_LIMITS = {
@@ -22,7 +23,8 @@ export const TRANSACTION_LIMITS = {
  *
  * Errors of all calls: 'upgrade-unfinished', 'no-leader', 'no-quorum', 'overloaded', and 'outcome-unknown', after which the
  * same call is safe to repeat. A call that names a `TransactionalProducer` can also fail with 'producer-fenced' (with the fact
- * `isUnknown` if the id does not have this producer id), and with 'transaction-busy' while markers are on their way.
+ * `isUnknown` if the id does not have this producer id), with 'forbidden' if the id has another owner,
+ * and with 'transaction-busy' while markers are on their way.
  */
 export interface Transactions {
   /** For a producer without transactions. It needs no state. */
@@ -31,7 +33,7 @@ export interface Transactions {
   coordinatorOf(id: string): Promise<ShardPlace>
   /**
    * Fences all earlier producers of the id, and resolves when their last transaction has ended.
-   * Errors: 'too-many-transactions'.
+   * Errors: 'too-many-transactions', and 'forbidden' if the id has another owner that can still use it.
    */
   init(request: InitRequest): Promise<ProducerEpoch>
   /**
@@ -55,6 +57,11 @@ export interface Transactions {
    * key. Errors: 'idempotency-key-reused', 'too-many-transactions', 'transaction-busy'.
    */
   begin(request: BeginRequest): Promise<SingleTransaction | { readonly receipts: string }>
+  /** The transactions that are open or whose markers are on their way, in parts. Their order is stable. */
+  unfinished(query: UnfinishedQuery, holder: Holder): AsyncIterable<readonly UnfinishedTransaction[]>
+  find(transaction: TransactionRef, holder: Holder): Promise<UnfinishedTransaction | undefined>
+  /** Ends a transaction as its timeout would. Resolves with false if it commits, or is no longer unfinished. */
+  abort(transaction: TransactionRef, holder: Holder): Promise<boolean>
   /** Aborts the open transactions of one call that this holder has begun. Never rejects: the timeout aborts those that it misses. */
   abortAll(holder: Holder): Promise<void>
 }
@@ -73,6 +80,7 @@ export interface ProducerEpoch {
 export interface TransactionalProducer extends ProducerEpoch {
   /** The transactional id. */
   readonly id: string
+  readonly owner: Owner
   readonly holder: Holder
 }
 
@@ -81,6 +89,9 @@ export interface InitRequest {
   readonly timeoutMs: number
   /** A producer that recovers from an error names itself, so that it cannot fence its successor (KIP-360). */
   readonly previous: ProducerEpoch | undefined
+  readonly owner: Owner
+  /** The caller may take the id from another owner. */
+  readonly mayTakeOver?: boolean
   readonly holder: Holder
 }
 
@@ -100,6 +111,8 @@ export interface BeginRequest {
    */
   readonly idempotency: { readonly key: string; readonly fingerprint: Uint8Array } | undefined
   readonly participants: readonly GroupId[]
+  /** Undefined for the broker's own work. */
+  readonly owner?: Owner | undefined
   readonly holder: Holder
 }
 
@@ -117,6 +130,7 @@ export interface SingleTransaction {
 
 export interface TransactionSummary extends ProducerEpoch {
   readonly id: string
+  readonly owner: Pick<Owner, 'id' | 'subject'>
   /** `empty`: the producer has not begun a transaction yet. */
   readonly state: 'empty' | 'open' | 'committing' | 'aborting' | 'committed' | 'aborted'
   /** In epoch milliseconds. Undefined unless a transaction is open or ending. */
@@ -128,5 +142,27 @@ export interface TransactionStatus extends TransactionSummary {
   /** Of the latest transaction, or 0. */
   readonly serial: number
   /** The participants that are partitions of existing topics. */
-  readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+  readonly partitions: readonly TopicPartition[]
+}
+
+export interface TopicPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+export interface UnfinishedQuery {
+  /** Only those that write to this topic. */
+  readonly topic?: string | undefined
+  /** The last one of the previous page. */
+  readonly after?: TransactionRef | undefined
+}
+
+export interface UnfinishedTransaction
+  extends TransactionRef, Pick<TransactionStatus, 'timeoutMs' | 'partitions'> {
+  /** The transactional id. A transaction of one call has none. */
+  readonly id?: string | undefined
+  readonly owner?: Owner | undefined
+  readonly state: 'open' | 'committing' | 'aborting'
+  /** In epoch milliseconds. */
+  readonly startedAtMs: number
 }

@@ -1,4 +1,5 @@
 import type { Topic } from '../../../base/topic.ts'
+import type { Owner } from '../../access/owner.ts'
 import type { Author } from '../../access/principal.ts'
 import type { Webhook } from '../../metadata/port/webhook.ts'
 
@@ -28,6 +29,8 @@ export type WebhookSpec = Pick<Webhook, 'url' | 'headers' | 'owner'> & {
 /** A webhook without its secrets. */
 export interface WebhookInfo extends Pick<Webhook, 'topic' | 'name' | 'url' | 'owner' | 'createdAtMs'> {
   readonly headerNames: readonly string[]
+  /** Set while it sends nothing, because its owner has lost a right. */
+  readonly whyStopped: string | undefined
   /** Set while former secrets also sign. Epoch milliseconds. */
   readonly formerSecretsUntilMs: number | undefined
 }
@@ -63,6 +66,8 @@ export interface Webhooks {
   ): Promise<string>
   /** Error: 'not-found'. */
   delete(ref: WebhookRef, by: Author): Promise<void>
+  /** Gives all webhooks of the owners in `group` to another owner. Error: 'invalid-config' at a limit. */
+  transfer(group: string, to: Owner, by: Author): Promise<void>
   /** Sends one request without a record, from this broker. Errors: 'not-found', 'overloaded'. */
   test(ref: WebhookRef): Promise<WebhookOutcome & { readonly durationMs: number }>
 }

@@ -8,6 +8,7 @@ import { GROUP_NAME } from '../../../../services/groups/port/name.ts'
 import { parseSelection } from '../../../../services/log/port/selection.ts'
 import { checkRecordable } from '../../../service/audit.ts'
 import { findGroupRef } from '../../../service/groups/lookup.ts'
+import { authorizeOutflow } from '../../../service/groups/outflow.ts'
 import { whileWriting } from '../../../service/produce/write.ts'
 import { findTopic } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
@@ -140,6 +141,7 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
         const ref = await findGroupRef(c.env, c.req.valid('param'))
         // The position and the lag of the group would show which records match.
         if (selection !== undefined) authorize(c.env.principal, 'read', { topic: ref.topic.name })
+        await authorizeOutflow(c.env, ref)
         const config = await checkedGroupConfig(c.env, ref.topic, settings.config)
         c.env.meter.payPartitions(positions.length)
         const copy = { mode, selection, config, paused, positions, createdByKafka, progress }

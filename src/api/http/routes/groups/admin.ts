@@ -16,6 +16,7 @@ import {
   resolvePositions,
   type GroupAddress,
 } from '../../../service/groups/lookup.ts'
+import { authorizeOutflow } from '../../../service/groups/outflow.ts'
 import { findPartition, topicNotFound } from '../../../service/topics.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../../api/etag.ts'
@@ -146,6 +147,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const existing = await groups.find(ref)
       if (existing !== undefined) c.env.changes?.delete('from')
+      else await authorizeOutflow(c.env, ref)
       const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
       const spec = { mode, selection, starts, config: await checkedGroupConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
@@ -178,6 +180,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.valid('param'), c.req.header('if-match'))
+      if (Object.keys(config ?? {}).length > 0 && config?.['deadLetterTopic'] !== null)
+        await authorizeOutflow(c.env, ref)
       const change = { paused, config: await checkedGroupConfig(c.env, ref.topic, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', groupEtag(ref, group))
@@ -253,6 +257,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
         c.req.valid('param'),
         c.req.header('if-match'),
       )
+      await authorizeOutflow(c.env, ref)
       const seek = await targetsOf(c.env, ref.topic, body)
       const altered =
         body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)

@@ -16,6 +16,7 @@ import type { Log } from '../../../../services/log/port/log.ts'
 import type { StoredRecord } from '../../../../services/log/port/record.ts'
 import { checkDistinct, recordIdText } from '../../../service/groups/deliveries.ts'
 import { findGroupRef, type GroupAddress } from '../../../service/groups/lookup.ts'
+import { authorizeOutflow } from '../../../service/groups/outflow.ts'
 import { ONE_BATCH, trimmedTo } from '../../../service/log-reads.ts'
 import { PAGE_BYTES, PageItems } from '../../../service/read/page.ts'
 import { encodingTurn } from '../../../service/read/scheduler.ts'
@@ -216,11 +217,9 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const body = c.req.valid('json')
       const selection = selectionOf(body)
-      const changed = await c.env.ports.groups.act(
-        await findGroupRef(c.env, c.req.valid('param')),
-        body.action,
-        selection,
-      )
+      const ref = await findGroupRef(c.env, c.req.valid('param'))
+      if (body.action === 'park') await authorizeOutflow(c.env, ref)
+      const changed = await c.env.ports.groups.act(ref, body.action, selection)
       c.env.meter.payScan(changed)
       return c.json({ changed }, 200)
     },

@@ -25,7 +25,15 @@ import { CREATE_CODES, GROUP_CODES, groupNameSchema } from '../../api/group-sche
 import { decodePageToken, pageQuery, pageTokenAfter } from '../../api/paging.ts'
 import { integerParameter, topicParams } from '../../api/parameters.ts'
 import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../../api/responses.ts'
-import { bounded, count, listSchema, selectionSchema, time, topicNameSchema } from '../../api/schemas.ts'
+import {
+  bounded,
+  count,
+  listSchema,
+  ownerSchema,
+  selectionSchema,
+  time,
+  topicNameSchema,
+} from '../../api/schemas.ts'
 import { timeText } from '../../records/timestamp.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { checkedGroupConfig, groupConfigChangeSchema, definitionJson, definitionShape } from './admin.ts'
@@ -106,7 +114,7 @@ const webhookSchema = z
     url: urlSchema,
     headerNames: z.array(z.string()).describe('The names of its own headers.'),
     group: groupNameSchema.describe('Its consumer group. Pause, resume, seek and replay work through that.'),
-    owner: z.string().describe('The principal that has last put it.'),
+    owner: ownerSchema,
     createdAt: time('When it was created.'),
     secret: secretSchema
       .optional()

@@ -239,7 +239,7 @@ function remedy(facts: Facts): string {
 
 function absence({ name }: Facts): string {
   return isWebhookGroup(name)
-    ? 'No request is running: the webhook waits after failures or at a limit, or only its group is left.'
+    ? 'No request is running: the webhook waits after failures or at a limit, its owner has lost a right, or only its group is left.'
     : 'No worker is asking for records.'
 }
 

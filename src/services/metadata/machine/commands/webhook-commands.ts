@@ -11,6 +11,18 @@ const CHANGE = { effect: 'not-idempotent' } as const
 const target = { name: z.string(), topicId: FIELD.topicId, webhook: z.string() }
 const rotation = { secret: z.string(), atMs: FIELD.whole, graceMs: FIELD.whole }
 
+const ownerField = z.strictObject({
+  id: z.string(),
+  group: z.string(),
+  subject: z.string().optional(),
+  matched: z
+    .array(z.tuple([z.string()], z.union([z.string(), z.number(), z.boolean()])).readonly())
+    .readonly()
+    .optional(),
+  names: z.array(z.string()).readonly().optional(),
+  issuedAtMs: z.number().optional(),
+})
+
 type Target = z.output<z.ZodObject<typeof target>>
 
 const putWebhook = defineCommand({
@@ -24,7 +36,7 @@ const putWebhook = defineCommand({
     keepsSecret: z.boolean(),
     url: z.string(),
     headers: z.record(z.string(), z.string()),
-    owner: z.strictObject({ id: z.string(), group: z.string(), readBytesPerSecond: FIELD.whole.optional() }),
+    owner: ownerField,
   },
   problem: putProblem,
   apply(command, tables) {
@@ -75,7 +87,25 @@ const deleteWebhook = defineCommand({
   },
 })
 
-export const WEBHOOK_COMMANDS = [putWebhook, rotateWebhookSecret, deleteWebhook]
+const transferWebhooks = defineCommand({
+  kind: 'transferWebhooks',
+  ...CHANGE,
+  needs: 'admin',
+  fields: { from: z.string(), owner: ownerField },
+  apply({ from, owner }, { webhooks }) {
+    const both = [...webhooks.values()].filter((each) => [from, owner.group].includes(each.owner.group))
+    if (both.length > WEBHOOK_LIMITS.perOwner)
+      return rejectWith({
+        code: 'invalid-config',
+        detail: `The key would own more than ${WEBHOOK_LIMITS.perOwner} webhooks.`,
+        hint: 'Choose another key.',
+      })
+    for (const webhook of both) if (webhook.owner.group === from) webhooks.put({ ...webhook, owner })
+    return changed(false)
+  },
+})
+
+export const WEBHOOK_COMMANDS = [putWebhook, rotateWebhookSecret, deleteWebhook, transferWebhooks]
 
 export function webhookMissing(topic: string, name: string): CommandProblem {
   return {

@@ -1,0 +1,23 @@
+// The brokers send the records of some groups elsewhere: to the receiver of a webhook, or to a dead-letter topic.
+import { permits, Refusal } from '../../../services/access/requirements.ts'
+import type { GroupRef } from '../../../services/groups/port/groups.ts'
+import { isWebhookGroup } from '../../../services/groups/port/name.ts'
+import type { Caller } from '../caller.ts'
+
+/**
+ * Call it before each change that can make a group pass on other records than it would have: its creation, a seek, a change of its
+ * settings, or parking. `manage` alone must not decide which records leave a topic.
+ * Errors: 'forbidden', 'unauthenticated', and those of `ConsumerGroups.find`.
+ */
+export async function authorizeOutflow(caller: Caller, ref: GroupRef): Promise<void> {
+  const topic = ref.topic.name
+  if (isWebhookGroup(ref.name)) return caller.authorize({ rule: 'send-out', topic })
+  if (permits(caller.principal.grants, 'read', { topic })) return
+  const target = (await caller.ports.groups.find(ref))?.config.deadLetterTopic ?? null
+  if (target === null) return
+  throw new Refusal(
+    caller.principal,
+    [`read:${topic}`],
+    `The group copies records to ${target}, and this change could make it copy others. Only a caller that may read them can make it.`,
+  )
+}

@@ -1,0 +1,72 @@
+// The rules for those who look for the transactions that hold readers back, and abort them.
+import { SynodError } from '../../../base/errors.ts'
+import { ownerKey } from '../../../services/access/owner.ts'
+import { permits, Refusal } from '../../../services/access/requirements.ts'
+import { transactionName, type TransactionRef } from '../../../services/log/port/transaction.ts'
+import type {
+  UnfinishedQuery,
+  UnfinishedTransaction,
+} from '../../../services/transactions/port/transactions.ts'
+import type { Caller } from '../caller.ts'
+
+/**
+ * Up to `limit` unfinished transactions that the caller may see, without the topics that it may not see.
+ * Errors: those of `Transactions.unfinished`.
+ */
+export async function listUnfinished(
+  caller: Caller,
+  query: UnfinishedQuery,
+  limit: number,
+): Promise<UnfinishedTransaction[]> {
+  const { ports, meter } = caller
+  // Otherwise the list would tell who writes to a topic that the caller may not see.
+  if (query.topic !== undefined) caller.authorize({ rule: 'see-topic', topic: query.topic })
+  const found: UnfinishedTransaction[] = []
+  for await (const part of ports.transactions.unfinished(query, meter.holder)) {
+    meter.payScan(part.reduce((sum, { partitions }) => sum + 1 + partitions.length, 0))
+    found.push(...part.filter((each) => isResponsible(caller, each, 'observe')))
+    if (found.length >= limit) break
+  }
+  return found.slice(0, limit).map((each) => withVisibleTopics(caller, each))
+}
+
+/** Errors: 'not-found', 'forbidden', 'transaction-ended' if it commits, and those of `Transactions.abort`. */
+export async function abortTransaction(caller: Caller, ref: TransactionRef): Promise<UnfinishedTransaction> {
+  const { ports, meter } = caller
+  const found = await ports.transactions.find(ref, meter.holder)
+  if (found === undefined || !isResponsible(caller, found, 'observe'))
+    throw new SynodError('not-found', `There is no open transaction ${transactionName(ref)}.`, {
+      hint: 'It may have ended by now. List the open ones with GET /v1/transactions.',
+    })
+  if (!isResponsible(caller, found, 'operate')) throw new Refusal(caller.principal, ['operate'])
+  if (await ports.transactions.abort(ref, meter.holder))
+    return withVisibleTopics(caller, { ...found, state: 'aborting' as const })
+  throw new SynodError('transaction-ended', `Transaction ${transactionName(ref)} has already been decided.`, {
+    hint: 'Nothing was changed. If it is still listed, one of its partitions has no leader: run synod doctor.',
+  })
+}
+
+/** A caller that manages a topic can close it, so it may also end a transaction that holds the topic back. */
+function isResponsible(
+  { principal, ports }: Caller,
+  { id, owner, partitions }: UnfinishedTransaction,
+  clusterRight: 'observe' | 'operate',
+): boolean {
+  const { grants } = principal
+  return (
+    permits(grants, clusterRight) ||
+    (id !== undefined && permits(grants, 'transact', { group: id })) ||
+    partitions.some(({ topic }) => permits(grants, 'manage', { topic })) ||
+    (owner !== undefined && ownerKey(owner) === ownerKey(ports.access.ownerOf(principal)))
+  )
+}
+
+export function withVisibleTopics<Status extends Pick<UnfinishedTransaction, 'partitions'>>(
+  { principal }: Caller,
+  status: Status,
+): Status {
+  const partitions = status.partitions.filter(({ topic }) =>
+    permits(principal.grants, 'see-topic', { topic }),
+  )
+  return { ...status, partitions }
+}

@@ -1,0 +1,80 @@
+import { SynodError } from '../../base/errors.ts'
+import type { Issuer } from './issuers.ts'
+import { CLUSTER_SECRET, groupOf, type Principal } from './principal.ts'
+import { missingGrants, type Requirement, type Target } from './requirements.ts'
+import { namesOf, neededValues } from './rules.ts'
+import type { Statement } from './statement.ts'
+
+/** Each schedule, webhook and transactional id stores its owner. */
+const OWNER_LENGTH_MAX = 4_096
+
+/**
+ * On whose behalf the brokers do work that outlives its request: a transaction, a schedule or a webhook. It is plain JSON, and
+ * holds no rights, because those are looked up whenever the work happens. It outlives the token, JWT or certificate of the request.
+ */
+export interface Owner {
+  /** The id of the principal. */
+  readonly id: string
+  /** Its key or issuer: `key:ID`, `issuer:NAME`, `anonymous` or `cluster-secret`. */
+  readonly group: string
+  /** Of a token, a JWT or a certificate. */
+  readonly subject?: string | undefined
+  /** The rest is for the rules of an issuer: the claims that have matched them, and the names that can be blocked. */
+  readonly matched?: Statement['matched']
+  readonly names?: readonly string[] | undefined
+  readonly issuedAtMs?: number | undefined
+}
+
+/** The holder of the cluster secret, who cannot lose any right. */
+export const CLUSTER_OWNER: Owner = { id: CLUSTER_SECRET, group: CLUSTER_SECRET }
+
+export function keyOwner(keyId: string): Owner {
+  return { id: `key:${keyId}`, group: `key:${keyId}` }
+}
+
+export type OwnerRights = Pick<Principal, 'grants' | 'limits'>
+
+/** What the services that do owned work need from access control. */
+export interface Owners {
+  /** By this broker's metadata. A string says why the owner has no rights at all. */
+  rightsOf(owner: Owner): OwnerRights | string
+  /** As `Access.onChange`. */
+  onChange(listener: () => Promise<void> | undefined): () => void
+}
+
+/** Errors: 'invalid-config'. */
+export function ownerOf(principal: Principal, issuers: readonly Issuer[]): Owner {
+  const { id, identity } = principal
+  const owner = {
+    id,
+    group: groupOf(principal),
+    subject: 'subject' in identity ? identity.subject : undefined,
+  }
+  if (identity.kind !== 'jwt' && identity.kind !== 'certificate') return owner
+  const rules = issuers.find(({ name }) => name === identity.issuerName)?.rules ?? []
+  const { issuedAtMs } = identity
+  const issued = { ...owner, matched: neededValues(identity, rules), names: namesOf(identity), issuedAtMs }
+  if (JSON.stringify(issued).length <= OWNER_LENGTH_MAX) return issued
+  throw new SynodError(
+    'invalid-config',
+    'These credentials have too many grants or claims to own a transaction, a schedule or a webhook.',
+    { hint: 'Use a key, or fewer grants, for example one with a prefix: produce:orders-*.' },
+  )
+}
+
+/** Equal for the same owner. Tokens of one key are different owners if their subjects differ. */
+export function ownerKey({ id, subject = '' }: Pick<Owner, 'id' | 'subject'>): string {
+  return `${id}\n${subject}`
+}
+
+/** Why work that needs this requirement must not happen for the owner. Undefined if it may. */
+export function whyStopped(
+  owner: Owner,
+  rights: OwnerRights | string,
+  requirement: Requirement,
+  target: Target,
+): string | undefined {
+  if (typeof rights === 'string') return `Its owner ${owner.id} has lost all rights. ${rights}`
+  const missing = missingGrants(rights.grants, requirement, target)
+  return missing.length === 0 ? undefined : `Its owner ${owner.id} no longer has ${missing.join(' and ')}.`
+}

@@ -1,0 +1,89 @@
+import type { TextOrBytes } from '../log/port/record.ts'
+import type { SchedulePlace } from './port/schedules.ts'
+import { SortedRows } from './sorted-rows.ts'
+
+/** The schedules of one owner that wait for the same thing. */
+export interface Hold {
+  /** As the schedules store it. */
+  readonly owner: string
+  /** Set if the owner may produce to the topic, but not a record with this key. */
+  readonly record: { readonly key: TextOrBytes | undefined } | undefined
+  /** In sentences about a schedule. */
+  problem: string
+  /** False while the schedules only wait for the owner's limit. */
+  isStopped: boolean
+}
+
+interface Queue extends Hold {
+  readonly name: string
+  readonly number: number
+  readonly rows: SortedRows<readonly [...SchedulePlace, bytes: number]>
+}
+
+/** The due schedules of one topic that wait for their owners. They are kept apart, so that they delay no other owner's. */
+export class HeldSchedules {
+  readonly #rows = new SortedRows<readonly [...SchedulePlace, queue: number]>(3)
+  readonly #byName = new Map<string, Queue>()
+  /** The queue that was looked at last is at the end. */
+  readonly #byNumber = new Map<number, Queue>()
+  #queueCount = 0
+
+  get size(): number {
+    return this.#rows.size
+  }
+
+  holds(): Iterable<Hold> {
+    return this.#byName.values()
+  }
+
+  places([dueMs, offset]: SchedulePlace, limit: number): SchedulePlace[] {
+    return this.#rows.from(dueMs, offset, limit).map((row) => [row[0], row[1]])
+  }
+
+  /** The hold of an earlier schedule of this owner, which the one at this place must not overtake. */
+  holdBefore(owner: string, [dueMs, offset]: SchedulePlace): Hold | undefined {
+    const queue = this.#byName.get(owner)
+    const first = queue?.rows.first
+    return first !== undefined && (first[0] - dueMs || first[1] - offset) < 0 ? queue : undefined
+  }
+
+  add(place: SchedulePlace, bytes: number, hold: Hold): void {
+    const { owner, record } = hold
+    const name = record === undefined ? owner : `${owner} ${Buffer.from(record.key ?? '').toString('base64')}`
+    let queue = this.#byName.get(name)
+    if (queue === undefined) {
+      queue = { ...hold, name, number: this.#queueCount++, rows: new SortedRows(3) }
+      this.#byName.set(name, queue)
+      this.#byNumber.set(queue.number, queue)
+    }
+    queue.rows.add([...place, bytes])
+    this.#rows.add([...place, queue.number])
+  }
+
+  /** Returns false if the schedule is not held. */
+  delete(dueMs: number, offset: number): boolean {
+    const queue = this.#byNumber.get(this.#rows.get(dueMs, offset)?.[2] ?? -1)
+    if (queue === undefined) return false
+    this.#rows.delete(dueMs, offset)
+    queue.rows.delete(dueMs, offset)
+    if (queue.rows.size > 0) return true
+    this.#byName.delete(queue.name)
+    return this.#byNumber.delete(queue.number)
+  }
+
+  /** Asks how many bytes the holds may append now, in turn, and removes that much of each. It does at most `stepsMax` steps. */
+  *release(allowance: (hold: Hold) => number, stepsMax: number): Generator<SchedulePlace> {
+    let [steps, queuesLeft] = [0, this.#byNumber.size]
+    for (const queue of this.#byNumber.values()) {
+      if (queuesLeft-- === 0 || steps++ >= stepsMax) return
+      this.#byNumber.delete(queue.number)
+      this.#byNumber.set(queue.number, queue)
+      for (let bytes = allowance(queue); bytes > 0 && queue.rows.size > 0 && steps++ < stepsMax;) {
+        const [dueMs, offset, size] = queue.rows.first!
+        bytes -= size
+        this.delete(dueMs, offset)
+        yield [dueMs, offset]
+      }
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import type { GroupId } from '../../base/ids.ts'
+import { isInternalTopic } from '../../base/topic.ts'
+import type { Node } from '../../replication/node.ts'
+import type { Owners } from '../access/owner.ts'
+import { mayUseTransactionalId, permits } from '../access/requirements.ts'
+import { isSingle, type IdState } from './machine/id-table.ts'
+import type { TopicPartition } from './port/transactions.ts'
+
+/** Compares transactions with the present rights of their owners (DESIGN.md#owners). */
+export class Ownership {
+  readonly #owners: Owners
+  readonly #metadata: Node['metadata']
+  /** A key that this broker has not heard of yet looks like a revoked one. So call this before you act on a missing right. */
+  readonly catchUp: () => Promise<void>
+
+  constructor(owners: Owners, metadata: Node['metadata'], catchUp: () => Promise<void>) {
+    this.#owners = owners
+    this.#metadata = metadata
+    this.catchUp = catchUp
+  }
+
+  /** Whether the owner can no longer use its transactional id. */
+  isAbandoned(state: IdState): boolean {
+    if (state.owner === undefined) return false
+    const rights = this.#owners.rightsOf(state.owner)
+    return typeof rights === 'string' || !mayUseTransactionalId(rights.grants, state.id.slice(1))
+  }
+
+  /** Whether the owner could no longer make the writes of its transaction. */
+  isForbidden(state: IdState): boolean {
+    if (state.owner === undefined) return false
+    const rights = this.#owners.rightsOf(state.owner)
+    if (typeof rights === 'string' || (!isSingle(state) && this.isAbandoned(state))) return true
+    const requirement = isSingle(state) ? 'produce-keys' : 'produce'
+    const partitions = partitionsAmong(this.#metadata, state.unfinished?.participants ?? [])
+    const topics = new Set(partitions.map(({ topic }) => topic))
+    return [...topics].some((topic) => !permits(rights.grants, requirement, { topic }))
+  }
+}
+
+/** The participants that are partitions of users' topics, and still exist. */
+export function partitionsAmong(
+  metadata: Node['metadata'],
+  participants: readonly GroupId[],
+): TopicPartition[] {
+  return participants.flatMap((participant) => {
+    const placed = metadata.partition(participant)
+    if (placed === undefined || isInternalTopic(placed.topic.name)) return []
+    return { topic: placed.topic.name, partition: placed.placement.partition }
+  })
+}
