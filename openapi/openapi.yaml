@@ -2971,6 +2971,9 @@ components:
         hasGaps:
           type: boolean
           description: True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.
+        problem:
+          type: string
+          description: What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.
       required:
         - partition
         - replicas

@@ -14,6 +14,7 @@ import { DEFAULT_DETECTOR_TUNING, Detector } from '../consensus/detector/detecto
 import { StorageLossDetector } from '../consensus/detector/storage-loss-detector.ts'
 import { Tracer } from '../consensus/trace/tracer.ts'
 import { ConsistencyChecks } from './hosting/consistency-checks.ts'
+import { DiskRoom } from './routing/disk-room.ts'
 import type { Placements } from './hosting/group-kind.ts'
 import { Heartbeats, Peers } from './hosting/heartbeats.ts'
 import { Hosting } from './hosting/hosting.ts'
@@ -78,6 +79,7 @@ export interface Node<Meta extends Placements = Placements> extends Pick<
   readonly router: Router
   readonly conditions: Conditions
   readonly chores: Chores
+  readonly diskRoom: DiskRoom
   readonly traffic: Traffic
   /** Stops the broker. */
   readonly fatal: (error: unknown) => void
@@ -130,6 +132,7 @@ export function buildNode<Meta extends Placements>(
   const peers = new Peers(brokerId, heartbeats, metadata)
   const router = new Router({ ...shared, peers, calls: new CallTable(brokerId, transport, metadata) })
   followLinks(router, heartbeats, logger)
+  const diskRoom = new DiskRoom(store, clock, router.calls)
 
   const consistencyChecks = new ConsistencyChecks({
     ...environment,
@@ -160,7 +163,7 @@ export function buildNode<Meta extends Placements>(
   }
   const hosting = new Hosting({ ...shared, self, host })
   const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
-  return { ...shared, ...parts, self, wallMs, router, traffic: new Traffic() }
+  return { ...shared, ...parts, self, wallMs, router, diskRoom, traffic: new Traffic() }
 }
 
 function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/replication/hosting/stored-group.ts'
+import { Chores } from '../../src/base/time/chore.ts'
 import { OneAtATime } from '../../src/base/time/one-at-a-time.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
 import { BatchSource } from '../../src/services/log/batches/batch-source.ts'
@@ -36,8 +37,13 @@ export class OnePartition {
     this.partition = new Partition({
       replays: new OneAtATime(),
       rounds: new OneAtATime(),
-      disk: { refusesWrites: false },
-      logger: { warn() {} },
+      diskRoom: { reserve: async () => {}, release: async () => {} },
+      chores: new Chores(
+        replicaOptions.host.loop.clock,
+        { set() {} },
+        { error: ({ error }) => void failures.push(error) },
+      ),
+      nameOf: String,
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,

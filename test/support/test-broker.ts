@@ -8,7 +8,8 @@ import type { DiskMonitor } from '../../src/broker/monitors/disk-monitor.ts'
 import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { memoryShares } from '../../src/broker/config/memory.ts'
-import type { Logger } from '../../src/base/observability/logger.ts'
+import { InvariantError } from '../../src/base/invariant.ts'
+import type { LogFacts, Logger } from '../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../src/base/observability/stages.ts'
 import type { Metadata } from '../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../src/services/log/replica/partition.ts'
@@ -20,10 +21,10 @@ import {
   MemoryNotes,
   openMemoryStore,
 } from './memory/log-store.ts'
+import type { DiskSpace } from '../../src/replication/storage/folder.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import { TestTransport, type MemoryNetwork } from './memory/network.ts'
-import { isBugInChore } from './chores.ts'
 import { MemorySockets, portOf } from './memory/sockets.ts'
 import { PausableKeyValue } from './memory/pausable-key-value.ts'
 import type { VirtualClock } from './virtual-clock.ts'
@@ -79,7 +80,7 @@ export class TestBroker {
   readonly changes: string[] = []
   /** Errors that would have ended a real process. */
   readonly failures: unknown[] = []
-  space = { freeBytes: 2 ** 40, full: false }
+  space: DiskSpace = { freeBytes: 2 ** 40, full: false }
   /** The cluster has removed this broker. A real process would stop. */
   isRemoved = false
   readonly #options: TestBrokerOptions
@@ -210,6 +211,12 @@ export class TestBroker {
     }
     return logger
   }
+}
+
+/** Whether a log line reports a mistake in the code of a chore. Errors of a disk, which tests inject, are none. */
+export function isBugInChore({ chore, error }: LogFacts): boolean {
+  const kinds = [InvariantError, TypeError, RangeError, ReferenceError]
+  return chore !== undefined && kinds.some((kind) => error instanceof kind)
 }
 
 /** The configuration of an in-memory broker. */

@@ -3746,6 +3746,9 @@ type Partition struct {
 	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
+	// Problem What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.
+	Problem *string `json:"problem,omitempty"`
+
 	// Replicas The brokers that hold the partition.
 	Replicas []string `json:"replicas"`
 

@@ -1,4 +1,5 @@
 import type { Conditions } from '../../base/observability/conditions.ts'
+import type { DiskRoom } from '../../replication/routing/disk-room.ts'
 import type { LogStore } from '../../replication/storage/log-store.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
@@ -9,6 +10,7 @@ const INTERVAL_MS = 2_000
 interface Parts {
   readonly store: Pick<LogStore, 'space'>
   readonly clock: Pick<Clock, 'later'>
+  readonly diskRoom: Pick<DiskRoom, 'isNeeded'>
   readonly fullDisk: { update(isFull: boolean): void }
   readonly conditions: Conditions
 }
@@ -37,14 +39,14 @@ export class DiskMonitor {
 
   /** Keeps the previous values if the query fails. A write that then fails stops the broker anyway. */
   async #check(): Promise<void> {
-    const { store, fullDisk, conditions } = this.#parts
+    const { store, diskRoom, fullDisk, conditions } = this.#parts
     try {
       const space = await store.space()
       this.freeBytes = space.freeBytes
       this.sizeBytes = space.sizeBytes
-      this.isFull = space.full
+      this.isFull = space.full || diskRoom.isNeeded(space)
       conditions.end('disk-space-unknown')
-      if (!this.#ticker.isStopped) fullDisk.update(space.full)
+      if (!this.#ticker.isStopped) fullDisk.update(this.isFull)
     } catch (error) {
       conditions.set('disk-space-unknown', `Cannot read the free disk space (${String(error)}).`)
     }

@@ -3,6 +3,7 @@ import { PauseDetector } from '../../base/time/pause-detector.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { ConditionName } from '../../base/observability/health.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
+import { partitionName } from '../../replication/hosting/group-kind.ts'
 import type { Node } from '../../replication/node.ts'
 import { inSyncNeeded, majority } from '../../base/majority.ts'
 import { replicationFactorOf } from '../../base/topic.ts'
@@ -72,10 +73,7 @@ export class HealthMonitor {
   #setPartitions(name: ConditionName, groups: readonly GroupId[], what: string): void {
     const { conditions, metadata } = this.#node
     if (groups.length === 0) return conditions.end(name)
-    const examples = groups.slice(0, EXAMPLES_MAX).map((group) => {
-      const found = metadata.partition(group)
-      return found === undefined ? `group ${group}` : `${found.topic.name}/${found.placement.partition}`
-    })
+    const examples = groups.slice(0, EXAMPLES_MAX).map((group) => partitionName(metadata, group))
     const subject = groups.length === 1 ? '1 partition has' : `${groups.length} partitions have`
     const more = groups.length > EXAMPLES_MAX ? ' and others' : ''
     conditions.set(name, `${subject} ${what}: ${examples.join(', ')}${more}.`, { holdMs: HOLD_MS })

@@ -150,6 +150,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     output.line(
       'Compaction, erasure or transactions may have left gaps, so there can be fewer records than offsets.',
     )
+  for (const { problem } of topic.partitions) if (problem !== undefined) output.line(problem)
   output.line(`\n${settingsText(topic.config)}`)
   if (hasKeyIndex(topic.config) && !topic.config.keyIndex)
     output.line('\nThe topic has a key index despite keyIndex=false, because it is compacted.')

@@ -63,6 +63,12 @@ export interface GroupStart extends StoredGroup {
   onLeaderChange(): void
 }
 
+/** Names a group for an operator, such as `orders/0`. */
+export function partitionName(metadata: Pick<Placements, 'partition'>, group: GroupId): string {
+  const found = metadata.partition(group)
+  return found === undefined ? `group ${group}` : `${found.topic.name}/${found.placement.partition}`
+}
+
 /** The part of the cluster's metadata that says where groups live, as far as this broker has applied it. */
 export interface Placements {
   topics(): Iterable<Topic>

@@ -92,6 +92,8 @@ export interface DiskSpace {
   readonly freeBytes: number
   /** Absent for a store in memory. */
   readonly sizeBytes?: number
+  /** The disk counts as full when less than this is free. Absent for a store in memory. */
+  readonly reserveBytes?: number
   /** Whether the disk is too full to take writes. */
   readonly full: boolean
 }
@@ -110,8 +112,12 @@ const FULL_BYTES_MAX = 10 * 1024 * MEBIBYTE
  */
 const RECOVERY_FACTOR = 1.2
 
+function reserveOf(totalBytes: number): number {
+  return Math.min(Math.max(totalBytes * FULL_SHARE, FULL_BYTES_MIN), FULL_BYTES_MAX)
+}
+
 export function isFull(freeBytes: number, totalBytes: number, wasFull: boolean): boolean {
-  const bound = Math.min(Math.max(totalBytes * FULL_SHARE, FULL_BYTES_MIN), FULL_BYTES_MAX)
+  const bound = reserveOf(totalBytes)
   return freeBytes < (wasFull ? bound * RECOVERY_FACTOR : bound)
 }
 
@@ -123,6 +129,6 @@ export function spaceOf(folder: string): () => Promise<DiskSpace> {
     const freeBytes = bavail * bsize
     const sizeBytes = blocks * bsize
     full = isFull(freeBytes, sizeBytes, full)
-    return { freeBytes, sizeBytes, full }
+    return { freeBytes, sizeBytes, reserveBytes: reserveOf(sizeBytes), full }
   }
 }

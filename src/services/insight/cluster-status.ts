@@ -106,7 +106,9 @@ export function describePartitions(topic: Topic, view: ClusterView): readonly Pa
     const { logStart, highWatermark, sizeBytes, hasGaps } = view.bestFigures(group) ?? {}
     const inSync = view.claims(group)[0]?.inSync
     const figures = { logStart, highWatermark, sizeBytes, ...(hasGaps === true && { hasGaps }) }
-    return { partition, leader: view.leader(group), replicas, inSync, ...figures }
+    const problem = view.figures(group).find((each) => each.problem !== undefined)?.problem
+    const state = { partition, leader: view.leader(group), replicas, inSync, ...figures }
+    return problem === undefined ? state : { ...state, problem }
   })
 }
 

@@ -37,6 +37,7 @@ type FiguresRow = readonly [
   recentRecords: number,
   completeFromMs: number,
   hasGaps: boolean,
+  problem?: string,
 ]
 
 /** A replica's statement that it leads. */
@@ -119,9 +120,18 @@ function append<Value>(lists: Map<GroupId, Value[]>, group: GroupId, value: Valu
 }
 
 function parseFigures(broker: BrokerId, row: FiguresRow) {
-  const [logStart, highWatermark, sizeBytes, recordsPerSecond, recentRecords, completeFromMs, hasGaps] = row
+  const [
+    logStart,
+    highWatermark,
+    sizeBytes,
+    recordsPerSecond,
+    recentRecords,
+    completeFromMs,
+    hasGaps,
+    problem,
+  ] = row
   const rates = { recordsPerSecond, recentRecords, completeFromMs }
-  return { broker, logStart, highWatermark, sizeBytes, hasGaps, ...rates }
+  return { broker, logStart, highWatermark, sizeBytes, hasGaps, problem, ...rates }
 }
 
 /** Undefined asks for the leaders, including that of the metadata, without their figures. */
@@ -192,6 +202,7 @@ export class Survey {
     const partition = registry.get(group, Partition)
     if (partition?.isCurrent !== true) return undefined
     const runs = partition.rates.runs(intervalAt(nowMs))
+    const { problem } = partition
     return [
       partition.logStart,
       partition.highWatermark,
@@ -200,6 +211,7 @@ export class Survey {
       runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
       partition.rates.completeFromMs,
       partition.compactionSlot > 0 || partition.gapsBelow > partition.logStart,
+      ...(problem === undefined ? ([] as const) : ([problem] as const)),
     ]
   }
 

@@ -22,6 +22,7 @@ import { isDamagedHere } from '../../replication/replica/serve.ts'
 import type { CallTable } from '../../replication/routing/call-table.ts'
 import { jsonCodec, type Codec } from '../../replication/routing/call.ts'
 import type { Erased, Erasure } from './compaction/round.ts'
+import type { OffsetRange } from './records/compaction-steps.ts'
 import { Partition } from './replica/partition.ts'
 import type { ScanRequest } from './scan/scan.ts'
 import type { Scanner } from './scan/scanner.ts'
@@ -151,6 +152,25 @@ export function defineRecordCalls(
         (
           await freshEnough(registry, group, 0, { freshness: undefined, isAnyReplica: false })
         ).kafkaProducers(),
+    }),
+    ...defineRemovalCalls(calls, registry),
+  }
+}
+
+/** The calls about records that leave a log. */
+function defineRemovalCalls(calls: CallTable, registry: Registry) {
+  return {
+    dropped: calls.define({
+      name: 'dropped',
+      request: jsonCodec<null>(),
+      reply: jsonCodec<readonly OffsetRange[]>(),
+      effect: () => 'read-only',
+      async run(_, { group }) {
+        const partition = registry.leading(group, Partition)
+        await partition.replica.readBarrier()
+        // A group may not know of a trim yet, and the list omits trimmed records.
+        return [{ from: 0, below: partition.logStart }, ...partition.dropped]
+      },
     }),
     erase: calls.define({
       name: 'erase',

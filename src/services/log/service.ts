@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { rejectInternalTopic } from '../../base/errors.ts'
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { AUDIT_TOPIC, SCHEDULES_TOPIC, type Topic } from '../../base/topic.ts'
-import type { Placements } from '../../replication/hosting/group-kind.ts'
+import { partitionName, type Placements } from '../../replication/hosting/group-kind.ts'
 import type { Node, RunningService } from '../../replication/node.ts'
 import { CopyLog } from './copies/copy-log.ts'
 import { INDEXED_OFFSETS } from './keys/indexed-offsets.ts'
@@ -41,8 +41,9 @@ export function logService(node: Node<Placements>, { config, paceReads, fullDisk
     batches,
     time,
     configureKeys: indexer.configure.bind(indexer),
-    disk: fullDisk,
-    logger: node.logger,
+    diskRoom: node.diskRoom,
+    chores: node.chores,
+    nameOf: (group) => partitionName(node.metadata, group),
   })
   hosting.setDefaultKind(records)
   hosting.addKind({ ...records, name: AUDIT_TOPIC })

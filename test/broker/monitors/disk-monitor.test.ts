@@ -10,6 +10,7 @@ function open() {
   const { conditions, warnings } = openConditions(clock)
   const looks: boolean[] = []
   const monitor = new DiskMonitor({
+    diskRoom: { isNeeded: () => false },
     store: {
       space: async () => {
         if (disk.error !== undefined) throw disk.error

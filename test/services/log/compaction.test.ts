@@ -6,47 +6,11 @@ import { LatestOffsets } from '../../../src/services/log/compaction/latest-offse
 import { keyHash } from '../../../src/services/log/port/key-hash.ts'
 import { partitionOn, withTopic } from '../../replication/with-topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
+import { keysAt, write } from './keyed-records.ts'
 
 const MIB = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)
 const OFTEN = { cleanup: 'compact', compactWithinMs: 1_000 } as const
-
-/** Each record is `key=value`, or only the key for a tombstone. */
-function write(cluster: TestCluster, topic: Topic, ...texts: string[]) {
-  const records = texts.map((text) => {
-    const [key, value] = text.split('=')
-    const form = value === undefined ? ('tombstone' as const) : ('text' as const)
-    return {
-      form,
-      key: key || undefined,
-      value: Buffer.from(value ?? ''),
-      contentType: undefined,
-      timestampMs: undefined,
-      headers: [],
-    }
-  })
-  const request = {
-    topic,
-    partition: 0,
-    records,
-    idempotency: undefined,
-    expectedOffset: undefined,
-    acks: 'majority',
-  } as const
-  return cluster.finish(cluster.services(cluster.leaderOf(topic)).log.append(request))
-}
-
-/** One read of a replica, as `offset:key`. */
-async function keysAt(cluster: TestCluster, id: number, topic: Topic, from?: number): Promise<string> {
-  const partition = partitionOn(cluster, id, topic)
-  const fromOffset = from ?? partition.logStart
-  const read = await cluster.finish(
-    partition.read({ fromOffset, recordsMax: 1_000, bytesMax: 16 * MIB, waitMs: 0, signal: undefined }),
-  )
-  assert.equal(read.nextOffset, read.highWatermark)
-  const records = read.batches.flatMap((batch) => batch.records).filter(({ offset }) => offset >= fromOffset)
-  return records.map(({ offset, key }) => `${offset}:${String(key ?? '')}`).join(' ')
-}
 
 async function erase(cluster: TestCluster, topic: Topic, key: string, beforeOffset: number): Promise<void> {
   const leader = cluster.leaderOf(topic)

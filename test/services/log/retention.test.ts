@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { initialState, type Checkpoint } from '../../../src/consensus/paxos/state.ts'
 import {
-  isAtSizeLimit,
+  bytesBelowLimit,
   nextRetentionStep,
   type RetainedExtent,
   type RetentionStep,
@@ -127,9 +127,9 @@ test('no checkpoint is due while the maximum number exists', () => {
 
 test('a partition is full at retentionBytes if onFull is reject', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE, onFull: 'reject' } as const
-  assert.equal(isAtSizeLimit(rules, holding(8, [])), false)
-  assert.equal(isAtSizeLimit(rules, holding(9, [])), true)
-  assert.equal(isAtSizeLimit(rules, holding(9, [], { logStart: at(1) })), false)
-  assert.equal(isAtSizeLimit({ ...rules, onFull: 'trim' }, holding(9, [])), false)
-  assert.equal(isAtSizeLimit({ ...rules, retentionBytes: null }, holding(9, [])), false)
+  assert.equal(bytesBelowLimit(rules, holding(8, [])) <= 0, false)
+  assert.equal(bytesBelowLimit(rules, holding(9, [])) <= 0, true)
+  assert.equal(bytesBelowLimit(rules, holding(9, [], { logStart: at(1) })) <= 0, false)
+  assert.equal(bytesBelowLimit({ ...rules, onFull: 'trim' }, holding(9, [])) <= 0, false)
+  assert.equal(bytesBelowLimit({ ...rules, retentionBytes: null }, holding(9, [])) <= 0, false)
 })

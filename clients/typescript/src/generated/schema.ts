@@ -3535,6 +3535,8 @@ export interface components {
             sizeBytes?: number;
             /** @description True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted. */
             hasGaps?: boolean;
+            /** @description What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits. */
+            problem?: string;
         };
         TopicSpec: {
             /**

@@ -66,6 +66,12 @@ const partitionSchema = z
       .describe(
         'True if compaction, an erasure or a transaction may have left offsets without a record. Otherwise omitted.',
       ),
+    problem: z
+      .string()
+      .optional()
+      .describe(
+        'What the retention, the compaction or an erasure of the partition waits for. Omitted if nothing waits.',
+      ),
   })
   .openapi('Partition')
 
@@ -216,6 +222,7 @@ async function describe({ ports }: RequestContext, topic: Topic): Promise<z.infe
     highWatermark: state.highWatermark,
     sizeBytes: state.sizeBytes,
     hasGaps: state.hasGaps,
+    problem: state.problem,
   }))
   const { name, id, config, createdAtMs } = topic
   return { name, id, partitions, config, createdAt: timeText(createdAtMs) }

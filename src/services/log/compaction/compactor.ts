@@ -1,37 +1,40 @@
 import { isLeaderless, SynodError } from '../../../base/errors.ts'
-import { InvariantError } from '../../../base/invariant.ts'
-import type { Logger } from '../../../base/observability/logger.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import { isCompacted } from '../../../base/topic-settings.ts'
 import { ABORTED_COUNT } from '../records/partition-transactions.ts'
 import { trustedInMs } from '../retention/checkpoint-ages.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { ageLimit } from '../retention/retention.ts'
+import type { AddChore } from '../retention/trimming.ts'
 import { liesAhead, Round, type Erased, type Erasure, type RoundParts } from './round.ts'
 
 /** A smaller log is not worth a round for its size. */
 const GROWTH_BYTES_MIN = 1024 * 1024
-const PAUSE_MS = { min: 500, max: 300_000 }
+/** A partition that is nearly full of current records would otherwise be rewritten for every few appends. */
+const FILLING_GROWTH = 1 / 16
+const PAUSE_MS = { min: 500, max: 15_000 }
 /** Trims that follow each other within this time share the round that frees their survivors. */
 const TRIMMED_SURVIVORS_MS = 60_000
 /** Erasures that wait or have ended. An ended one is forgotten first, and then runs again if it is asked for. */
 const ERASURES_MAX = 64
+/** The caller of an erasure asks every second. One that it has not asked about for this long was cancelled. */
+const UNASKED_MS = 30_000
 
-interface Parts extends RoundParts {
+interface Parts extends Omit<RoundParts, 'advanced'> {
   /** A broker runs one round at a time, which bounds the memory and the bandwidth of all of them. */
   readonly turns: OneAtATime
-  readonly logger: Pick<Logger, 'warn'>
+  readonly addChore: AddChore
+  /** The bytes that may still be appended. See `Trimming.freeBytes`. */
+  readonly freeBytes: () => number
 }
 
 /** Decides when the leader of one partition runs a round (DESIGN.md). */
 export class Compactor {
   readonly #parts: Parts
-  readonly #waiting = new Map<string, Erasure>()
+  readonly #waiting = new Map<string, Erasure & { readonly askedAtMs: number }>()
   readonly #ended = new Map<string, Erased>()
-  #isRunning = false
-  #pauseMs = PAUSE_MS.min
+  readonly #chore: Chore
   #restsUntilMs = 0
-  /** Why the last round failed, until the next begins. */
-  #failure: string | undefined
   /** The first record that no round has compacted. Its time is in epoch milliseconds. */
   #oldest: { readonly from: number; readonly appendedAtMs: number } | undefined
   #trimmed = { shownFrom: 0, atMs: 0 }
@@ -40,43 +43,61 @@ export class Compactor {
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#chore = parts.addChore('rewrite', () => this.#nextStep(), PAUSE_MS)
   }
 
   /** Starts the erasure, unless it has started. See `PartitionLog.erase`. Errors: 'overloaded', also while its rounds fail. */
   erase(erasure: Erasure): Erased | undefined {
     const ended = this.#ended.get(erasure.id)
     if (ended !== undefined) return ended
-    if (this.#waiting.has(erasure.id)) {
-      if (this.#failure === undefined) return undefined
-      throw new SynodError('overloaded', this.#failure, { hint: 'Its leader keeps trying.' })
-    }
-    if (this.#waiting.size >= ERASURES_MAX)
+    const isNew = !this.#waiting.has(erasure.id)
+    if (isNew && this.#waiting.size >= ERASURES_MAX)
       throw new SynodError('overloaded', `${ERASURES_MAX} erasures are already waiting for this partition.`, {
         retryAfterMs: 5_000,
       })
-    this.#waiting.set(erasure.id, erasure)
-    this.#parts.replica.wake()
-    return undefined
+    this.#waiting.set(erasure.id, { ...erasure, askedAtMs: this.#parts.host.loop.clock.nowMs() })
+    if (isNew) this.#parts.replica.wake()
+    const { error } = this.#chore
+    if (isNew || error === undefined) return undefined
+    throw error instanceof SynodError
+      ? new SynodError('overloaded', error.message, { hint: error.hint ?? 'Its leader keeps trying.' })
+      : new SynodError('overloaded', 'The log of its leader says why.', { hint: 'Its leader keeps trying.' })
   }
 
   turnEnded(): void {
-    const { replica, machine, host, config } = this.#parts
     this.dueMs = Infinity
+    if (!this.#chore.isBusy) this.#chore.wake()
+  }
+
+  #nextStep(): Promise<void> | undefined {
+    const { replica, machine, host, config } = this.#parts
     if (
       !isCompacted(config()) &&
       !machine.rounds.hasBegun &&
       this.#waiting.size === 0 &&
       !this.#hasManyAborted
     )
-      return
-    if (!replica.isLeader) return this.#waiting.clear()
-    // The sizes below count from the start of the log, which is about to move.
-    if (this.#isRunning || replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return
+      return undefined
     const nowMs = host.loop.clock.nowMs()
+    for (const { id, askedAtMs } of this.#waiting.values())
+      if (!replica.isLeader || nowMs - askedAtMs >= UNASKED_MS) this.#waiting.delete(id)
+    // The sizes below count from the start of the log, which is about to move.
+    if (!replica.isLeader || replica.paxos.logStart.slot <= machine.rounds.state.freeThrough) return undefined
+    const from = this.#uncompactedFrom
+    const isUndated = from !== undefined && this.#oldest?.from !== from
     const rewriteInMs = this.#rewriteInMs(nowMs)
-    const inMs = Math.max(this.#restsUntilMs - nowMs, this.#mayErase ? 0 : rewriteInMs)
-    if (inMs > 0) this.dueMs = nowMs + Math.ceil(inMs)
-    else if (!this.#isRunning) void this.#work(() => this.#runRound(rewriteInMs > 0))
+    const inMs = Math.max(this.#restsUntilMs - nowMs, this.#mayErase || isUndated ? 0 : rewriteInMs)
+    if (inMs <= 0)
+      return isUndated && rewriteInMs > 0 ? this.#findOldest(from) : this.#runRound(rewriteInMs > 0)
+    this.dueMs = nowMs + Math.ceil(inMs)
+    return undefined
+  }
+
+  /** The first offset that no round has compacted, if a compacted topic has one. */
+  get #uncompactedFrom(): number | undefined {
+    const { machine, records, config } = this.#parts
+    const from = Math.max(machine.rounds.state.compactedBelow, records.logStart)
+    return isCompacted(config()) && from < machine.nextOffset ? from : undefined
   }
 
   /** An erasure waits until trimmed records are freed here, so that its result covers them. */
@@ -114,22 +135,17 @@ export class Compactor {
     const hasTrimmed =
       records.logStart > (rounds.survivors[0]?.baseOffset ?? Infinity) && rounds.copiedBytes(shownFrom) > 0
     if (!hasTrimmed) return Infinity
-    if (this.#waiting.size > 0) return 0
+    if (this.#waiting.size > 0 || this.#parts.freeBytes() <= 0) return 0
     // While records arrive, retention passes all survivors in that time, and no round is needed.
     return this.#trimmed.atMs + Math.max(TRIMMED_SURVIVORS_MS, ageLimit(config())?.ms ?? 0) - nowMs
   }
 
   #compactInMs(): number {
-    const { replica, machine, records, time, config } = this.#parts
+    const { replica, machine, time, config, freeBytes } = this.#parts
     const { compactAfterMs, compactWithinMs } = config()
     const { rounds, shownFrom } = machine
-    const from = Math.max(rounds.state.compactedBelow, records.logStart)
-    if (from >= machine.nextOffset) return Infinity
-    if (this.#oldest?.from !== from) {
-      if (this.#restsUntilMs > this.#parts.host.loop.clock.nowMs()) return 0
-      void this.#work(() => this.#findOldest(from))
-      return Infinity
-    }
+    const from = this.#uncompactedFrom
+    if (from === undefined || this.#oldest?.from !== from) return Infinity
     const nowMs = time.nowMs()
     const appendedAtMs = Math.min(
       nowMs,
@@ -142,7 +158,10 @@ export class Compactor {
     const hasDoubled = grownBytes >= Math.max(GROWTH_BYTES_MIN, rounds.survivorBytes)
     // Without `compactAfterMs`, only too many keys make a round stop short.
     const isUnfinished = compactAfterMs === 0 && from < rounds.state.active.below
-    if (hasDoubled || isUnfinished) return mayInMs
+    // A partition that rejects records when it is full may never double. Its round begins when half of its room is used up.
+    const isFilling =
+      freeBytes() <= 0 || grownBytes >= Math.max(freeBytes(), rounds.survivorBytes * FILLING_GROWTH)
+    if (hasDoubled || isUnfinished || isFilling) return mayInMs
     return compactWithinMs === null ? Infinity : Math.max(mayInMs, compactAfterMs + compactWithinMs - ageMs)
   }
 
@@ -155,10 +174,24 @@ export class Compactor {
   }
 
   async #runRound(isOnlyErasing: boolean): Promise<void> {
-    const { turns, machine, host } = this.#parts
+    const { replica, room, host } = this.#parts
+    try {
+      await room.checkRefused()
+      await this.#rewrite(isOnlyErasing)
+    } catch (error) {
+      // A change of the leader or of the settings is no failure.
+      if (!isLeaderless(error) && !replica.isStopped) throw error
+      this.#restsUntilMs = host.loop.clock.nowMs() + PAUSE_MS.min
+    } finally {
+      await room.release()
+    }
+  }
+
+  async #rewrite(isOnlyErasing: boolean): Promise<void> {
+    const { turns, machine, host, room } = this.#parts
     const { clock } = host.loop
     const erasures = this.#mayErase ? [...this.#waiting.values()] : []
-    this.#failure = undefined
+    const parts = { ...this.#parts, advanced: () => this.#chore.recovered() }
     let round!: Round
     let workMs = 0
     const inTurn = (work: () => Promise<void>) =>
@@ -170,41 +203,20 @@ export class Compactor {
     const isUncompacted = ({ compacts, beforeOffset }: Erasure) =>
       compacts === true && machine.rounds.state.compactedBelow < Math.min(beforeOffset, machine.nextOffset)
     const mayKeepLog = isOnlyErasing && !erasures.some(isUncompacted)
-    await inTurn(() => (round = new Round(this.#parts, erasures)).run(mayKeepLog))
-    // A transaction can stay open for minutes, and must not delay the rounds of other partitions.
-    if (round.isWaiting) await round.transactionsEnded().then(() => inTurn(() => round.resume()))
-    for (const { id } of erasures.filter((erasure) => !isUncompacted(erasure))) {
+    await inTurn(() => (round = new Round(parts, erasures)).run(mayKeepLog))
+    // A transaction can stay open for minutes, and must not hold the turn or the room that other partitions need.
+    if (round.isWaiting) {
+      await room.release()
+      await round.transactionsEnded()
+      await inTurn(() => round.resume())
+    }
+    for (const { id } of erasures.filter((erasure) => !round.continues && !isUncompacted(erasure))) {
       this.#waiting.delete(id)
       this.#ended.set(id, { slot: machine.rounds.state.freeThrough, recordCount: round.erasedCount(id) })
     }
     for (const id of [...this.#ended.keys()].slice(0, -ERASURES_MAX)) this.#ended.delete(id)
     // Whatever its settings are, a partition then takes at most half of the time.
     this.#restsUntilMs = clock.nowMs() + workMs
-    this.#pauseMs = PAUSE_MS.min
     this.#oldest = undefined
-  }
-
-  /** Wakes the replica afterwards, so that `turnEnded` takes the next step. */
-  async #work(step: () => Promise<void>): Promise<void> {
-    const { replica, host } = this.#parts
-    this.#isRunning = true
-    try {
-      await step()
-    } catch (error) {
-      if (error instanceof InvariantError) host.fatal(error)
-      // After a change of leader or settings, the next round starts soon. Other failures may repeat, and each can leave a copy in the log.
-      const isOvertaken = isLeaderless(error) || replica.isStopped
-      if (!isOvertaken) {
-        this.#failure = error instanceof SynodError ? error.message : 'The log of its leader says why.'
-        this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS.max)
-        this.#parts.logger.warn(
-          { group: replica.group, reason: String(error), retryInMs: this.#pauseMs },
-          'A round of compaction or erasure failed, and removed nothing. The broker will try again.',
-        )
-      }
-      this.#restsUntilMs = host.loop.clock.nowMs() + (isOvertaken ? PAUSE_MS.min : this.#pauseMs)
-    }
-    this.#isRunning = false
-    replica.wake()
   }
 }

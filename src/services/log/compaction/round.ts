@@ -1,31 +1,26 @@
+import { crc32 } from 'node:zlib'
 import { isTransient, SynodError } from '../../../base/errors.ts'
 import { slot } from '../../../base/ids.ts'
 import { sleep } from '../../../base/time/clock.ts'
 import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
 import { sameBallot, type Ballot } from '../../../consensus/paxos/ballot.ts'
-import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
+import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { REFUSALS } from '../../../replication/replica/proposals.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import { keyHash, type KeyHash } from '../port/key-hash.ts'
 import type { ReadResult } from '../port/log.ts'
-import {
-  batchBody,
-  committedBatch,
-  encodedRecords,
-  sparseBatch,
-  type EncodedRecord,
-} from '../records/committed-batch.ts'
-import { decodeStep, encodeStep, isCompactionStep, type CompactionStep } from '../records/compaction-steps.ts'
-import { batchOf } from '../records/duplicates.ts'
-import { isOversized, splitBatch } from '../records/batch-parts.ts'
-import { RECORDS_PER_BATCH_MAX } from '../records/record-batch.ts'
+import { batchBody, encodedRecords, sparseBatch, type EncodedRecord } from '../records/committed-batch.ts'
+import { encodeStep, type CompactionProgress, type CompactionStep } from '../records/compaction-steps.ts'
+import { isKeysTombstone, recordsIn } from '../records/entry-records.ts'
+import { RECORDS_PER_BATCH_MAX, SPARSE_ROW_BYTES } from '../records/record-batch.ts'
 import { isTombstoneRecord, keyOfRecord } from '../records/record-codec.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
-import { batchesOfSegment, offeredSegment } from '../records/segments.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { trustedInMs, type RecordTime } from '../retention/checkpoint-ages.ts'
+import { DroppedOffsets } from './dropped-offsets.ts'
 import { LatestOffsets } from './latest-offsets.ts'
+import type { RoundRoom } from './round-room.ts'
 
 const STEP_TIMEOUT_MS = 10_000
 const RETRY_MS = 200
@@ -37,6 +32,10 @@ const PAGE = { recordsMax: 2_000, bytesMax: 256 * 1024 }
 const COPIED_BYTES_PER_MS = 16_000
 const READ_BYTES_PER_MS = 64_000
 const RECORD_BYTES_MIN = 256
+/** A survivor also stores its offset, its time and its length. */
+const COPY_EXTRA_BYTES = SPARSE_ROW_BYTES + 4
+/** The settings that decide which records survive. */
+const RULES = ['cleanup', 'compactAfterMs', 'tombstoneMs'] as const
 
 /** Removes the records of these keys below an offset. */
 export interface Erasure {
@@ -62,7 +61,9 @@ export interface RoundParts {
   readonly machine: RecordMachine
   readonly host: ReplicaHost
   readonly time: RecordTime
-  readonly disk: { readonly refusesWrites: boolean }
+  readonly room: RoundRoom
+  /** Called after each copy. */
+  readonly advanced: () => void
   readonly records: {
     readonly logStart: number
     readonly trimmedBelow: number
@@ -75,9 +76,10 @@ export interface RoundParts {
   hide(beforeOffset: number, timeoutMs: number): Promise<void>
 }
 
-/** One round of one leader (DESIGN.md). It fails when the ballot or the topic's settings change, and has then removed nothing. */
+/** One round of one leader (DESIGN.md). It fails when the ballot or the topic's settings change, and has then removed nothing yet. */
 export class Round {
   readonly #parts: RoundParts
+  readonly #erasures: readonly Erasure[]
   readonly #ballot: Ballot
   readonly #config: TopicConfig
   /** For each erased key, the offset from which its records stay. */
@@ -86,11 +88,16 @@ export class Round {
   readonly #latest = new LatestOffsets()
   /** The slot of its `begin`, while the round waits for transactions. */
   #waitingRound: number | undefined
+  #continues = false
+  #tombstonesExpiredBelow: number
+  readonly #dropped = new DroppedOffsets()
 
   constructor(parts: RoundParts, erasures: readonly Erasure[]) {
     this.#parts = parts
+    this.#erasures = erasures
     this.#ballot = parts.replica.paxos.ballot
     this.#config = parts.config()
+    this.#tombstonesExpiredBelow = tombstonesExpiredBelow(parts)
     this.#tallies = erasures.map(({ id, keyHashes, beforeOffset }) => ({
       id,
       keys: new Set(keyHashes),
@@ -104,11 +111,20 @@ export class Round {
 
   /**
    * Rewrites the log. If the round `isOnlyErasing`, it first searches the log, because most partitions do not have the keys.
-   * It returns early if transactions are open at its start: see `isWaiting`. Errors: those of reads and of `Replica.propose`.
+   * It returns early if transactions are open at its start: see `isWaiting`. Errors: 'disk-full', those of reads and of `Replica.propose`.
    */
   async run(isOnlyErasing: boolean): Promise<void> {
-    const { replica, machine, records, hide } = this.#parts
+    const { replica, machine, records, hide, host } = this.#parts
+    const startedAtMs = host.loop.clock.nowMs()
     await this.#retried(() => replica.readBarrier())
+    if (await this.#mayContinue()) {
+      this.#continues = true
+      this.#erased.clear()
+      this.#tombstonesExpiredBelow = 0
+      this.#dropped.add(0, Math.min(this.#copiedBelow, machine.rounds.state.plan.dropsBelow))
+      await this.#reserve(startedAtMs)
+      return this.#rewrite(machine.rounds.state.unfinished.slot)
+    }
     // Only an unsafe recovery gives a leader that lacks chosen entries. It has lost these records.
     if (records.lacksRecords) await hide(replica.paxos.logStart.offset, STEP_TIMEOUT_MS)
     const throughSlot = replica.paxos.logStart.slot - 1
@@ -116,13 +132,63 @@ export class Round {
     const isCut = machine.hiddenBelow > Math.max(records.trimmedBelow, machine.rounds.state.active.below)
     if (isOnlyErasing && !isCut && !(await this.#logHasErasedKey(throughSlot)))
       return void (await this.#propose({ kind: 'free', throughSlot }))
+    await this.#reserve(startedAtMs)
     // The checkpoint of this mark spares every replica a replay of its log.
     await hide(records.trimmedBelow, STEP_TIMEOUT_MS)
-    const round = await this.#propose({ kind: 'begin' })
+    const dropsBelow = Math.max(
+      this.#tombstonesExpiredBelow,
+      ...this.#erasures.map((each) => each.beforeOffset),
+    )
+    const round = await this.#propose({ kind: 'begin', rules: rulesOf(this.#config), dropsBelow })
     const { unfinished } = machine.rounds.state
     if (unfinished.slot !== round) throw overtaken()
     if (machine.stableOffset < unfinished.below) this.#waitingRound = round
     else await this.#rewrite(round)
+  }
+
+  /**
+   * `run` has finished the copy of an earlier round. It cannot know what that one left out, so it has not erased anything, and the
+   * records count as not compacted.
+   */
+  get continues(): boolean {
+    return this.#continues
+  }
+
+  /** Only the end of a round frees its copies, so starting over would need room for yet another copy. */
+  async #mayContinue(): Promise<boolean> {
+    const { rounds } = this.#parts.machine
+    if (rounds.state.unfinished.slot === 0 || this.#parts.records.lacksRecords) return false
+    // This step changes nothing, but it is applied after any copy that a failed attempt has left on its way.
+    await this.#propose({ kind: 'free', throughSlot: 0 })
+    return rounds.copies.length > 0 && rounds.state.plan.rules === rulesOf(this.#config)
+  }
+
+  #reserve(startedAtMs: number): Promise<void> {
+    const { replica, machine, records, room } = this.#parts
+    const { rounds, nextOffset, shownFrom } = machine
+    const logBytes = replica.logBytes - replica.paxos.logStart.logBytes
+    const unusedBytes = Math.max(0, rounds.copiedBytes(shownFrom) - rounds.survivorBytes)
+    const copiedBytes = this.#continues ? rounds.copies.reduce((sum, each) => sum + each.byteLength, 0) : 0
+    const appendedCount = nextOffset - Math.max(records.logStart, rounds.state.active.below)
+    const bytesMax = Math.max(1, logBytes - unusedBytes - copiedBytes + appendedCount * COPY_EXTRA_BYTES)
+    // Measuring fills the tables of a round, so it gets one of its own.
+    const measure = () =>
+      this.#continues
+        ? new Round(this.#parts, []).#measure(this.#copiedBelow, rounds.state.unfinished.below)
+        : new Round(this.#parts, this.#erasures).#measure(0, machine.stableOffset)
+    return room.reserve({ bytesMax, logBytes, hasBegun: this.#continues, measure }, startedAtMs)
+  }
+
+  async #measure(from: number, below: number): Promise<number> {
+    if (isCompacted(this.#config)) await this.#noteLatest(below)
+    let bytes = 0
+    for await (const page of this.#pages(from, below))
+      for (const record of page) if (this.#survives(record)) bytes += record.bytes.length + COPY_EXTRA_BYTES
+    return bytes
+  }
+
+  get #copiedBelow(): number {
+    return this.#parts.machine.rounds.copies.at(-1)?.endOffset ?? 0
   }
 
   /** `run` has only begun the round. Call `transactionsEnded`, and then `resume`. */
@@ -136,7 +202,8 @@ export class Round {
     while (machine.stableOffset < machine.rounds.state.unfinished.below) await this.#pause(RETRY_MS)
   }
 
-  resume(): Promise<void> {
+  async resume(): Promise<void> {
+    await this.#reserve(this.#parts.host.loop.clock.nowMs())
     return this.#rewrite(this.#waitingRound!)
   }
 
@@ -154,31 +221,31 @@ export class Round {
   }
 
   async #copySurvivors(round: number, below: number) {
-    const { machine, time } = this.#parts
+    const { machine, time, room, advanced } = this.#parts
     const before = machine.rounds.state
-    const { tombstoneMs } = this.#config
     const compactedBelow = isCompacted(this.#config) ? await this.#noteLatest(below) : before.compactedBelow
-    const mayExpire = isCompacted(this.#config) && trustedInMs(time, tombstoneMs) <= 0
-    const expiredBelow =
-      mayExpire && time.nowMs() - before.tombstonesSinceMs >= tombstoneMs ? before.tombstonesBelow : 0
     let firstTombstone = Infinity
-    let [batchCount, bytes] = [0, 0]
+    let [batchCount, bytes] = [machine.rounds.copies.length, 0]
     const waiting: EncodedRecord[] = []
     const copy = async () => {
       const batch = batchBody(sparseBatch(waiting.splice(0)))
       bytes = 0
       await this.#propose({ kind: 'copy', round, index: batchCount++, batch })
+      await room.renew(batch.length)
+      advanced()
       await this.#pause(batch.length / COPIED_BYTES_PER_MS)
     }
-    for await (const page of this.#pages(0, below))
+    for await (const page of this.#pages(this.#copiedBelow, below))
       for (const record of page) {
-        if (!this.#survives(record, expiredBelow)) continue
+        if (!this.#survives(record)) continue
         if (isKeysTombstone(record)) firstTombstone = Math.min(firstTombstone, record.offset)
         waiting.push(record)
         bytes += record.bytes.length
         if (waiting.length === RECORDS_PER_BATCH_MAX || bytes >= BATCH_BYTES) await copy()
       }
     if (waiting.length > 0) await copy()
+    const dropped = this.#dropped.joinedWith(before.dropped, this.#parts.records.logStart)
+    if (this.#continues) return { ...progressOf(before), dropped, batchCount }
     // Newer tombstones begin to age when the older ones are gone, so each stays for one to two periods.
     const { tombstonesBelow, tombstonesSinceMs } =
       firstTombstone < before.tombstonesBelow && !liesAhead(before.tombstonesSinceMs, time)
@@ -187,7 +254,7 @@ export class Round {
             tombstonesBelow: firstTombstone < compactedBelow ? compactedBelow : 0,
             tombstonesSinceMs: time.nowMs(),
           }
-    return { batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs }
+    return { batchCount, compactedBelow, tombstonesBelow, tombstonesSinceMs, dropped }
   }
 
   /** Notes the last offset of each key that earlier rounds have not seen, and returns the offset up to which it got. */
@@ -210,13 +277,18 @@ export class Round {
   }
 
   /** A record without a key dates from before the topic was compacted. Nothing replaces it. Counts the erased records. */
-  #survives({ offset, bytes }: EncodedRecord, tombstonesExpiredBelow: number): boolean {
+  #survives({ offset, bytes }: EncodedRecord): boolean {
     const key = keyOfRecord(bytes)
     if (key === undefined) return true
-    if (offset < tombstonesExpiredBelow && isTombstoneRecord(bytes)) return false
     const hash = this.#hashOf(key)
-    if (offset >= (this.#erased.get(hash) ?? 0)) return offset >= (this.#latest.get(hash) ?? 0)
-    for (const tally of this.#tallies) if (offset < tally.beforeOffset && tally.keys.has(hash)) tally.count++
+    if (offset < (this.#erased.get(hash) ?? 0)) {
+      for (const tally of this.#tallies)
+        if (offset < tally.beforeOffset && tally.keys.has(hash)) tally.count++
+    } else {
+      if (offset < (this.#latest.get(hash) ?? 0)) return false
+      if (offset >= this.#tombstonesExpiredBelow || !isTombstoneRecord(bytes)) return true
+    }
+    this.#dropped.add(offset)
     return false
   }
 
@@ -247,7 +319,7 @@ export class Round {
     for (let next = slot(afterSlot + 1); next <= last && this.#erased.size > 0;) {
       const entries = await host.store.readEntries(replica.group, next, last, PAGE.bytesMax)
       if (entries.length === 0) throw overtaken()
-      for (const records of recordsIn(entries)) {
+      for (const records of recordsIn(entries, PAGE.recordsMax)) {
         const keys = records.map(({ bytes }) => keyOfRecord(bytes))
         if (keys.some((key) => key !== undefined && this.#erased.has(this.#hashOf(key)))) return true
         await this.#pauseAfter(records)
@@ -296,51 +368,35 @@ export class Round {
   async #pause(ms: number): Promise<void> {
     await sleep(this.#parts.host.loop.clock, ms)
     this.#check()
+    await this.#parts.room.renew(0)
   }
 
   #check(): void {
-    const { replica, disk, config } = this.#parts
-    const isSame = (['cleanup', 'compactAfterMs', 'tombstoneMs'] as const).every(
-      (name) => config()[name] === this.#config[name],
-    )
+    const { replica, config } = this.#parts
+    const isSame = RULES.every((name) => config()[name] === this.#config[name])
     if (replica.isStopped || !replica.isLeader || !sameBallot(replica.paxos.ballot, this.#ballot) || !isSame)
       throw overtaken()
-    if (disk.refusesWrites)
-      throw new SynodError('disk-full', 'The disk is too full for a copy of the records that stay.')
   }
+}
+
+function tombstonesExpiredBelow({ machine, time, config }: RoundParts): number {
+  const { tombstoneMs } = config()
+  const { tombstonesBelow, tombstonesSinceMs } = machine.rounds.state
+  const mayExpire = isCompacted(config()) && trustedInMs(time, tombstoneMs) <= 0
+  return mayExpire && time.nowMs() - tombstonesSinceMs >= tombstoneMs ? tombstonesBelow : 0
+}
+
+function rulesOf(config: TopicConfig): number {
+  return crc32(RULES.map((name) => config[name]).join())
+}
+
+function progressOf({ compactedBelow, tombstonesBelow, tombstonesSinceMs }: CompactionProgress) {
+  return { compactedBelow, tombstonesBelow, tombstonesSinceMs }
 }
 
 /** Whether a wrong clock gave this time. It would postpone the expiry of tombstones by its error. */
 export function liesAhead(timeMs: number, time: RecordTime): boolean {
   return nextAppendTime(timeMs, time.nowMs()) < timeMs
-}
-
-function isKeysTombstone({ bytes }: EncodedRecord): boolean {
-  return isTombstoneRecord(bytes) && keyOfRecord(bytes) !== undefined
-}
-
-/** In pages, because one entry may have too many to hash at once. Their offsets have no meaning. */
-function* recordsIn(entries: readonly Entry[]): Generator<readonly EncodedRecord[]> {
-  const page: EncodedRecord[] = []
-  for (const body of entries.flatMap(batchesIn)) {
-    page.push(...encodedRecords(committedBatch(body, 0)))
-    if (page.length >= PAGE.recordsMax) yield page.splice(0)
-  }
-  yield page
-}
-
-function batchesIn(entry: Entry): readonly Uint8Array[] {
-  if (entry.kind !== ENTRY_KIND.DATA) return []
-  if (isCompactionStep(entry.body)) {
-    const step = decodeStep(entry.body)
-    if (step.kind === 'restore')
-      return offeredSegment(step.segment) === undefined
-        ? []
-        : batchesOfSegment(step.segment, {}).map(batchBody)
-    return step.kind === 'copy' ? [step.batch] : []
-  }
-  if (batchOf(entry) === undefined) return []
-  return isOversized(entry.body) ? splitBatch(entry.body) : [entry.body]
 }
 
 function overtaken(): SynodError {

@@ -1,10 +1,10 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { WorkQueue } from '../../../base/pools/work-queue.ts'
-import type { Timer } from '../../../base/time/clock.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import { hasKeyIndex, type TopicConfig } from '../../../base/topic-settings.ts'
 import type { Node } from '../../../replication/node.ts'
-import type { WriteOperation } from '../../../replication/storage/key-value.ts'
+import type { DerivedDatabase, WriteOperation } from '../../../replication/storage/key-value.ts'
 import { keyHash, type KeyHash } from '../port/key-hash.ts'
 import type { Partition } from '../replica/partition.ts'
 import { extend, fitsLog, isStale, newHead } from './generations.ts'
@@ -15,7 +15,7 @@ import { putHead, type GenerationHead } from './rows.ts'
 /** New records wait this long for their rows, so that one write covers many. */
 const DELAY_MS = 20
 /** After a failed read, on a full disk, and after the database was discarded. */
-const RETRY_MS = 1_000
+const RETRY_MS = { min: 1_000, max: 4_000 }
 /** The size of one write. It may be exceeded by one read of the log. */
 const ROWS_MAX = 8_000
 const READS_MAX = 16
@@ -32,7 +32,7 @@ interface Progress {
   readonly isBehind: boolean
 }
 
-type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata'>
+type IndexerNode = Pick<Node, 'store' | 'clock' | 'logger' | 'metadata' | 'chores'>
 
 /** Keeps the key indexes of a broker up to date, in the background and one write at a time. It has no timer while they are. */
 export class Indexer implements IndexHost {
@@ -44,11 +44,12 @@ export class Indexer implements IndexHost {
   readonly #indexes = new Set<KeyIndex>()
   /** In the order of their turns. */
   readonly #due = new Set<KeyIndex>()
-  readonly #warned = new WeakSet<KeyIndex>()
+  /** Why the logs of these indexes could not be read. They have their own chore, so that its pauses do not delay the others. */
+  readonly #unreadable = new Map<KeyIndex, Error>()
   #verification: { readonly steps: AsyncGenerator<void, void>; readonly database: KeyDatabase } | undefined
   #verifyAtMs: number
-  #timer: Timer | undefined
-  #isRunning = false
+  readonly #writing: Chore
+  readonly #rereading: Chore
   /** The files may hold generations that no replica will claim. */
   #mayHaveOrphans = false
   #mustDestroy = false
@@ -63,6 +64,9 @@ export class Indexer implements IndexHost {
     this.diskReads = reads.diskReads
     this.pace = reads.pace
     this.#disk = disk
+    const spec = { subject: () => 'The key index', pauseMs: RETRY_MS }
+    this.#writing = node.chores.add({ ...spec, run: () => this.#run() })
+    this.#rereading = node.chores.add({ ...spec, run: () => this.#reread() })
     this.#verifyAtMs = node.clock.nowMs() + VERIFY_EVERY_MS
   }
 
@@ -87,13 +91,14 @@ export class Indexer implements IndexHost {
   /** All replicas are open. What no index claims belongs to a topic that was deleted or changed while the broker was down. */
   async removeOrphans(): Promise<void> {
     this.#mayHaveOrphans = (await this.#node.store.keyDatabase?.exists().catch(() => false)) === true
-    if (this.#mayHaveOrphans) this.#schedule(DELAY_MS)
+    if (this.#mayHaveOrphans) this.#writing.wake(DELAY_MS)
   }
 
   /** Call this before the replicas stop, so that their rows are kept. */
   stop(): void {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#writing.stop()
+    this.#rereading.stop()
   }
 
   hash(key: Buffer): KeyHash {
@@ -103,7 +108,7 @@ export class Indexer implements IndexHost {
   wake(index: KeyIndex): void {
     if (index.isStopped) return
     this.#due.add(index)
-    this.#schedule(DELAY_MS)
+    this.#writing.wake(DELAY_MS)
   }
 
   forget(index: KeyIndex): void {
@@ -111,8 +116,9 @@ export class Indexer implements IndexHost {
     for (const head of [index.serving, index.next, this.#takeStored(index)]) if (head) database?.drop(head)
     index.serving = index.next = undefined
     index.epoch++
-    if (index.isStopped) for (const indexes of [this.#indexes, this.#due]) indexes.delete(index)
-    this.#schedule(DELAY_MS)
+    if (index.isStopped)
+      for (const indexes of [this.#indexes, this.#due, this.#unreadable]) indexes.delete(index)
+    this.#writing.wake(DELAY_MS)
   }
 
   discard(database: KeyDatabase | undefined, reason: unknown): void {
@@ -133,40 +139,38 @@ export class Indexer implements IndexHost {
     return stored
   }
 
-  #schedule(delayMs: number): void {
-    if (this.#isRunning || this.#isStopped) return
-    this.#timer ??= this.#node.clock.later(() => void this.#run(), delayMs)
+  #reread(): undefined {
+    for (const index of this.#unreadable.keys()) this.wake(index)
+    const [error] = this.#unreadable.values()
+    if (error !== undefined) throw error
   }
 
   async #run(): Promise<void> {
-    this.#timer = undefined
-    this.#isRunning = true
-    let delayMs = RETRY_MS
-    try {
-      delayMs = await this.#step()
-    } catch (error) {
-      this.discard(this.database, error)
-    }
-    this.#isRunning = false
-    const hasChores = this.database?.hasGarbage === true || this.#verification !== undefined
-    if (hasChores || this.#due.size > 0 || this.#mayHaveOrphans || this.#mustDestroy) this.#schedule(delayMs)
-  }
-
-  /** Returns the time until the next step. It throws only errors of the database. */
-  async #step(): Promise<number> {
     const files = this.#node.store.keyDatabase
     invariant(files !== undefined, 'A store whose topics have a key index has a database for it.')
     if (this.#mustDestroy || (this.database === undefined && this.#indexes.size === 0)) {
       await files.destroy()
       this.#mustDestroy = this.#mayHaveOrphans = false
-      return 0
+      if (this.#indexes.size === 0) return
     }
     // LevelDB loses writes on a full disk.
-    if (this.#disk.refusesWrites) return RETRY_MS
+    if (this.#disk.refusesWrites)
+      throw new SynodError('disk-full', 'The disk is nearly full, so lookups read the log, which is slower.')
+    const delayMs = await this.#step(files).catch((error: unknown) => {
+      // A step that has stopped halfway may have lost rows.
+      this.discard(this.database, error)
+      throw error
+    })
+    const hasWork = this.database?.hasGarbage === true || this.#verification !== undefined
+    if (hasWork || this.#due.size > 0) this.#writing.wake(delayMs)
+  }
+
+  /** Returns the time until the next step. It throws only errors of the database. */
+  async #step(files: DerivedDatabase): Promise<number> {
     const database = (this.database ??= await KeyDatabase.open(files))
     if (this.#mayHaveOrphans) this.#dropOrphans(database)
     const delayMs = await this.#index(database)
-    if (database !== this.database) return RETRY_MS
+    if (database !== this.database) return DELAY_MS
     await database.sweep()
     await this.#verify(database)
     return database.hasGarbage ? 0 : delayMs
@@ -183,32 +187,29 @@ export class Indexer implements IndexHost {
   async #index(database: KeyDatabase): Promise<number> {
     const rows: WriteOperation[] = []
     const written: Progress[] = []
-    const failed: KeyIndex[] = []
     const isFull = () => rows.length >= ROWS_MAX || database !== this.database
     for (const index of [...this.#due].slice(0, ROWS_MAX)) {
       if (isFull()) break
       if (!this.#due.delete(index)) continue
       const [epoch, rowCount] = [index.epoch, rows.length]
-      const progress = await this.#advance(index, database, rows).catch((error: unknown) => {
-        if (!(error instanceof SynodError) && !this.#warned.has(index)) {
-          this.#warned.add(index)
-          const facts = { error, group: index.partition.group }
-          this.#node.logger.warn(
-            facts,
-            'The key index cannot read the records of a partition. It keeps trying.',
-          )
-        }
-        failed.push(index)
-      })
+      const progress = await this.#advance(index, database, rows).then(
+        (advanced) => {
+          this.#unreadable.delete(index)
+          return advanced
+        },
+        (error: unknown) => {
+          if (!index.isStopped) this.#unreadable.set(index, error as Error)
+          this.#rereading.wake(DELAY_MS)
+          return undefined
+        },
+      )
       if (progress === undefined || index.epoch !== epoch) rows.length = rowCount
       else written.push(progress)
     }
     const isBehind = written.some((progress) => progress.isBehind) || rows.length >= ROWS_MAX
     if (written.length > 0 && database === this.database) await database.write(rows)
     for (const progress of written) this.#adopt(progress, database)
-    for (const index of failed) this.wake(index)
-    if (isBehind) return 0
-    return written.length === 0 && failed.length > 0 ? RETRY_MS : DELAY_MS
+    return isBehind ? 0 : DELAY_MS
   }
 
   /** Adds rows and heads to `rows`. Errors: those of the replica. */

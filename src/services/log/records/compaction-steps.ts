@@ -1,8 +1,10 @@
 import {
   fromBytes,
+  listOf,
   remainingBytes,
   struct,
   toBytes,
+  u8,
   u32,
   u64,
   type Layout,
@@ -17,14 +19,35 @@ export interface CompactionProgress {
   readonly tombstonesBelow: number
   /** Epoch milliseconds. */
   readonly tombstonesSinceMs: number
+  /** Ascending. They include each record that a round has removed although nothing had replaced it. See `DroppedOffsets`. */
+  readonly dropped: readonly OffsetRange[]
 }
 
-export const PROGRESS_FIELDS = { compactedBelow: u64, tombstonesBelow: u64, tombstonesSinceMs: u64 }
+export interface OffsetRange {
+  readonly from: number
+  readonly below: number
+}
+
+/** What a leader must know of a round that another one has begun. */
+export interface RoundPlan {
+  /** A checksum of the settings that the round follows. */
+  readonly rules: number
+  /** From this offset on, the round removes only records that were replaced. */
+  readonly dropsBelow: number
+}
+
+export const ROUND_PLAN = struct<RoundPlan>({ rules: u32, dropsBelow: u64 })
+export const PROGRESS_FIELDS = {
+  compactedBelow: u64,
+  tombstonesBelow: u64,
+  tombstonesSinceMs: u64,
+  dropped: listOf(u8, struct<OffsetRange>({ from: u64, below: u64 })),
+}
 
 /** A round is named by the slot of its `begin`. */
 interface StepFields {
   /** The round replaces all records before this entry. It ends any unfinished round. */
-  readonly begin: object
+  readonly begin: RoundPlan
   /** `batch` is sparse. `index` counts the batches of the round, so that a repeated entry has no effect. */
   readonly copy: { readonly round: number; readonly index: number; readonly batch: Uint8Array }
   /** Readers get the round's batches from now on. It has no effect unless the round has exactly `batchCount` of them. */
@@ -47,7 +70,7 @@ const TAG = 0xc0
 const KINDS = ['begin', 'copy', 'activate', 'free', 'hide', 'restore'] as const
 const HEAD_BYTES = 2
 const LAYOUTS: { readonly [Kind in keyof StepFields]: Layout<StepFields[Kind]> } = {
-  begin: struct<object>({}),
+  begin: ROUND_PLAN,
   copy: struct({ round: u64, index: u32, batch: remainingBytes }),
   activate: struct({ round: u64, batchCount: u32, ...PROGRESS_FIELDS }),
   free: struct({ throughSlot: u64 }),

@@ -2,7 +2,13 @@ import { struct, u32, u64 } from '../../../base/codec/layout.ts'
 import { Cell, type StoredState } from '../../../replication/replica/row-machine.ts'
 import { tableByNumber, type Table } from '../../../replication/replica/table.ts'
 import { committedBatch } from './committed-batch.ts'
-import { PROGRESS_FIELDS, type CompactionProgress, type CompactionStep } from './compaction-steps.ts'
+import {
+  PROGRESS_FIELDS,
+  ROUND_PLAN,
+  type CompactionProgress,
+  type CompactionStep,
+  type RoundPlan,
+} from './compaction-steps.ts'
 
 /** Where a batch of survivors is. It has no location in the index, because its entry adds no offsets. */
 export interface SurvivorBatch {
@@ -24,6 +30,8 @@ interface RoundStart {
 interface State extends CompactionProgress {
   readonly active: RoundStart
   readonly unfinished: RoundStart
+  /** Of the unfinished round. */
+  readonly plan: RoundPlan
   readonly freeThrough: number
   /** The bytes of all survivors since the active round began, including those of rounds that did not finish. */
   readonly copiedBytes: number
@@ -35,6 +43,8 @@ const NO_ROUND: RoundStart = { slot: 0, below: 0, lastAppendedAtMs: 0 }
 const INITIAL: State = {
   active: NO_ROUND,
   unfinished: NO_ROUND,
+  plan: { rules: 0, dropsBelow: 0 },
+  dropped: [],
   freeThrough: 0,
   copiedBytes: 0,
   copiedAtOffset: 0,
@@ -50,6 +60,7 @@ const START = struct<RoundStart>({ slot: u64, below: u64, lastAppendedAtMs: u64 
 const STATE = struct<State>({
   active: START,
   unfinished: START,
+  plan: ROUND_PLAN,
   freeThrough: u64,
   copiedBytes: u64,
   copiedAtOffset: u64,
@@ -94,6 +105,11 @@ export class Rounds {
     return this.#survivors
   }
 
+  /** The batches that the unfinished round has copied so far. */
+  get copies(): readonly SurvivorBatch[] {
+    return this.#unfinished
+  }
+
   get survivorBytes(): number {
     return this.#survivorBytes
   }
@@ -114,7 +130,11 @@ export class Rounds {
     switch (step.kind) {
       case 'begin':
         this.#forget(this.#unfinished.splice(0))
-        this.#state.set({ ...state, unfinished: at })
+        this.#state.set({
+          ...state,
+          unfinished: at,
+          plan: { rules: step.rules, dropsBelow: step.dropsBelow },
+        })
         return
       case 'copy':
         return this.#copy(step, at)
@@ -149,6 +169,8 @@ export class Rounds {
       tombstonesSinceMs,
       active: unfinished,
       unfinished: NO_ROUND,
+      plan: INITIAL.plan,
+      dropped: step.dropped,
       freeThrough: round,
       copiedBytes: this.#survivorBytes,
       copiedAtOffset,

@@ -1,4 +1,5 @@
-import type { Logger } from '../../../base/observability/logger.ts'
+import type { Chore, Chores } from '../../../base/time/chore.ts'
+import type { DiskRoom } from '../../../replication/routing/disk-room.ts'
 import type { BrokerId, GroupId } from '../../../base/ids.ts'
 import {
   readableEnd,
@@ -32,11 +33,12 @@ import { Replica } from '../../../replication/replica/replica.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Compactor } from '../compaction/compactor.ts'
 import type { Erased, Erasure } from '../compaction/round.ts'
-import { encodeStep, isCompactionStep } from '../records/compaction-steps.ts'
+import { encodeStep, isCompactionStep, type OffsetRange } from '../records/compaction-steps.ts'
 import { CommittedRecords, type Found } from './committed-records.ts'
 import type { Stretch } from '../records/stretches.ts'
 import { WaitingReaders } from './waiting-readers.ts'
-import { Trimming } from '../retention/trimming.ts'
+import { RoundRoom } from '../compaction/round-room.ts'
+import { Trimming, type AddChore } from '../retention/trimming.ts'
 
 /** Shared by all partitions of a broker. */
 interface RecordResources {
@@ -44,8 +46,10 @@ interface RecordResources {
   readonly time: RecordTime
   /** Called when a replica opens, and when the settings of its topic change. */
   readonly configureKeys?: ((partition: Partition, config: TopicConfig) => void) | undefined
-  readonly disk: { readonly refusesWrites: boolean }
-  readonly logger: Pick<Logger, 'warn'>
+  readonly diskRoom: Pick<DiskRoom, 'reserve' | 'release'>
+  readonly chores: Chores
+  /** Such as `orders/0`. */
+  readonly nameOf: (group: GroupId) => string
 }
 
 type PartitionOptions = GroupStart &
@@ -82,6 +86,7 @@ export class Partition implements HostedGroup, Participant {
   readonly #trimming: Trimming
   readonly #lateCheckpoints: LateCheckpoints
   readonly #compactor: Compactor
+  readonly #chores: Chore[] = []
   readonly #ownLag: OwnLag
   /** As `cleanupOf` gives it. */
   #config: TopicConfig
@@ -92,7 +97,7 @@ export class Partition implements HostedGroup, Participant {
   constructor(options: PartitionOptions) {
     this.group = options.group
     this.#self = options.self.broker
-    const { host, batches, time, config, applied, replays, rounds, disk, logger } = options
+    const { host, batches, time, config, applied, replays, rounds, diskRoom } = options
     this.#shared = { host, time, configureKeys: options.configureKeys }
     this.#config = cleanupOf(config)
     const machine = (this.#machine = new RecordMachine(config))
@@ -130,7 +135,7 @@ export class Partition implements HostedGroup, Participant {
       },
     })
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
-    const own = { replica: this.replica, machine }
+    const own = { replica: this.replica, machine, addChore: this.#choreAdder(options) }
     const search = {
       offsetAt: (timeMs: number) => this.#records.offsetAt(timeMs),
       offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
@@ -147,14 +152,22 @@ export class Partition implements HostedGroup, Participant {
       ...own,
       host,
       time,
-      disk,
-      logger,
+      room: new RoundRoom(diskRoom, this.replica, clock),
+      freeBytes: () => this.#trimming.freeBytes,
       turns: rounds,
       records: this.#records,
       config: () => this.#config,
       hide: (beforeOffset, timeoutMs) => this.#trimming.hide(beforeOffset, timeoutMs),
     })
     options.configureKeys?.(this, config)
+  }
+
+  #choreAdder({ chores, nameOf }: RecordResources): AddChore {
+    return (work, run, pauseMs) => {
+      const subject = () => `The ${work} of ${nameOf(this.group)}`
+      this.#chores.push(chores.add({ subject, run, pauseMs, onFree: () => this.replica.wake() }))
+      return this.#chores.at(-1)!
+    }
   }
 
   /** The stable offset. Readers get the records below it. */
@@ -195,9 +208,19 @@ export class Partition implements HostedGroup, Participant {
     return this.#machine.rounds.state.active.slot
   }
 
+  /** See `CompactionProgress.dropped`. */
+  get dropped(): readonly OffsetRange[] {
+    return this.#machine.rounds.state.dropped
+  }
+
   /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */
   get isCurrent(): boolean {
     return this.#ownLag.isCurrent
+  }
+
+  /** What the background work of this replica waits for. */
+  get problem(): string | undefined {
+    return this.#chores.find(({ error }) => error !== undefined)?.problem
   }
 
   get rates(): RateHistory {
@@ -221,7 +244,7 @@ export class Partition implements HostedGroup, Participant {
     body: Uint8Array,
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
   ): Promise<AppendReceipt> {
-    this.#trimming.checkRoom()
+    this.#trimming.checkRoom(body)
     this.keys?.checkPlacement(body)
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: recordCountOf(body), body, timeoutMs }
@@ -368,6 +391,7 @@ export class Partition implements HostedGroup, Participant {
   stop(error: SynodError): void {
     this.#stopError = error
     this.replica.stop(error)
+    for (const chore of this.#chores) chore.stop()
     this.#lateCheckpoints.stop()
     this.keys?.stop()
     this.#readers.reached(Infinity)

@@ -2,11 +2,14 @@ import { configurationOf } from '../../../consensus/paxos/membership/stop-sign.t
 import type { Checkpoint } from '../../../consensus/paxos/state.ts'
 import { decodeRows } from '../../../replication/storage/index/checkpoint-rows.ts'
 import { slot } from '../../../base/ids.ts'
-import { invariant, InvariantError } from '../../../base/invariant.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { Chore } from '../../../base/time/chore.ts'
 import type { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { ReplicaHost } from '../../../replication/replica/replica-host.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
+import { TrimmedSlotError } from '../../../replication/storage/storage-errors.ts'
+import type { AddChore } from './trimming.ts'
 
 /** Trims that follow each other closely share one replay. */
 const DELAY_MS = 1_000
@@ -21,6 +24,7 @@ interface Parts {
   readonly host: ReplicaHost
   /** Each replay holds a second copy of a state machine. */
   readonly replays: OneAtATime
+  readonly addChore: AddChore
   newMachine(): RecordMachine
   /** Whether no in-sync follower needs the entries up to this slot from this replica. */
   mayDrop(slot: number): boolean
@@ -33,13 +37,17 @@ interface Parts {
  */
 export class LateCheckpoints {
   readonly #parts: Parts
-  #isRunning = false
+  readonly #chore: Chore
   #isStopped = false
   /** The monotonic time of the next replay. */
   dueMs = Infinity
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#chore = parts.addChore('freeing of deleted records', () => this.#nextStep(), {
+      min: DELAY_MS,
+      max: 10 * DELAY_MS,
+    })
   }
 
   stop(): void {
@@ -47,34 +55,31 @@ export class LateCheckpoints {
   }
 
   turnEnded(): void {
-    const { replica, host } = this.#parts
-    if (this.#isRunning || replica.isMarking || !this.#hasSurplus) {
+    if (!this.#chore.isBusy) this.#chore.wake()
+  }
+
+  #nextStep(): Promise<void> | undefined {
+    const { replica, host, replays } = this.#parts
+    if (replica.isMarking || !this.#hasSurplus) {
       this.dueMs = Infinity
-      return
+      return undefined
     }
     const nowMs = host.loop.clock.nowMs()
     this.dueMs = Math.min(this.dueMs, nowMs + DELAY_MS)
-    if (nowMs >= this.dueMs) void this.#run()
+    if (nowMs < this.dueMs && this.#chore.error === undefined) return undefined
+    this.dueMs = Infinity
+    return replays
+      .run(() => this.#step())
+      .catch((error: unknown) => {
+        // A trim has overtaken the replay, and the next one begins further on.
+        if (!(error instanceof TrimmedSlotError)) throw error
+      })
   }
 
   get #hasSurplus(): boolean {
     const { shownFrom, rounds } = this.#parts.machine
     const { offset, slot: first } = this.#parts.replica.paxos.logStart
     return offset < shownFrom || first <= rounds.state.freeThrough
-  }
-
-  async #run(): Promise<void> {
-    const { replica, host, replays } = this.#parts
-    this.#isRunning = true
-    this.dueMs = Infinity
-    try {
-      await replays.run(() => this.#step())
-    } catch (error) {
-      // A read fails if the log is trimmed, deleted or damaged. The store reports damage, and the next turn tries again.
-      if (error instanceof InvariantError) host.fatal(error)
-    }
-    this.#isRunning = false
-    replica.wake()
   }
 
   async #step(): Promise<void> {

@@ -98,12 +98,14 @@ export function isSameRetention(one: Rules, other: Rules): boolean {
   )
 }
 
-export function isAtSizeLimit(
+/** Infinity for a partition that never rejects records. */
+export function bytesBelowLimit(
   rules: Rules,
   { logStart, end }: Pick<RetainedExtent, 'logStart' | 'end'>,
-): boolean {
+): number {
   const { retentionBytes, onFull } = rules
-  return onFull === 'reject' && retentionBytes !== null && end.logBytes - logStart.logBytes >= retentionBytes
+  if (onFull !== 'reject' || retentionBytes === null) return Infinity
+  return retentionBytes - (end.logBytes - logStart.logBytes)
 }
 
 /** The effective retention limits. A null limit causes neither trims nor checkpoints. */

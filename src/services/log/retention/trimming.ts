@@ -1,15 +1,16 @@
 import { SynodError } from '../../../base/errors.ts'
 import { ENTRY_KIND } from '../../../consensus/paxos/state.ts'
 import { encodeTrim, type Trim } from '../../../consensus/paxos/trim/trim-body.ts'
-import { sleep, type Clock } from '../../../base/time/clock.ts'
-import { InvariantError } from '../../../base/invariant.ts'
-import type { TopicConfig } from '../../../base/topic-settings.ts'
+import type { Chore, ChoreSpec } from '../../../base/time/chore.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import { isCompacted, type TopicConfig } from '../../../base/topic-settings.ts'
 import { CheckpointAges, trustedInMs, type RecordTime } from './checkpoint-ages.ts'
+import { onlyDeletes } from '../records/entry-records.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../../../replication/replica/replica.ts'
 import {
   ageLimit,
-  isAtSizeLimit,
+  bytesBelowLimit,
   isSameRetention,
   nextRetentionStep,
   surplusBytes,
@@ -19,10 +20,21 @@ import {
 
 const PROPOSE_TIMEOUT_MS = 5_000
 const RETRY_MS = 1_000
+/** A full partition takes tombstones up to this share of its limit. */
+const DELETIONS_SHARE = 1 / 4
+/** The appends that filled a partition may have taken it this far beyond its limit. */
+const OVERSHOOT_BYTES = 16 * 1024 * 1024
 /** Estimated row sizes. They affect only the distance between checkpoints. */
 const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
 const ABORTED_BYTES = 40
+
+/** Creates a chore of one partition. Its owner wakes it at the end of each turn, and gets a turn after each run. `work` is a noun. */
+export type AddChore = (
+  work: string,
+  run: ChoreSpec['run'],
+  pauseMs: NonNullable<ChoreSpec['pauseMs']>,
+) => Chore
 
 /** Searches the index. Each result is the offset of the first record that stays. */
 interface Search {
@@ -42,7 +54,9 @@ export class Trimming {
   readonly #ages: CheckpointAges
   readonly #search: Search
   #config: TopicConfig
-  #isProposing = false
+  readonly #chore: Chore
+  /** Of the tombstones that this replica has let in since the partition became full. */
+  #deletionBytes = 0
   /** Retention has changed, and the next cut by size or by age must apply it without the usual allowance. */
   #isExact = { bytes: false, age: false }
   /** The earliest monotonic times of the next cuts. */
@@ -59,7 +73,9 @@ export class Trimming {
     readonly clock: Clock
     readonly time: RecordTime
     readonly search: Search
+    readonly addChore: AddChore
   }) {
+    this.#chore = options.addChore('retention', () => this.#nextStep(), { min: RETRY_MS, max: 4 * RETRY_MS })
     this.#search = options.search
     this.#replica = options.replica
     this.#machine = options.machine
@@ -81,13 +97,31 @@ export class Trimming {
     return this.#dueMs
   }
 
-  /** Error: 'topic-full'. */
-  checkRoom(): void {
-    if (this.#config.onFull === 'trim') return
+  /** How far the partition is from rejecting records. Infinity if it never does, and negative beyond its limit. */
+  get freeBytes(): number {
+    if (this.#config.onFull === 'trim') return Infinity
     const { logStart, end, copiedBytes = 0 } = this.#extent()
-    // A round that is under way makes room, so its copy must not fill the partition.
-    const logBytes = end.logBytes - Math.max(0, copiedBytes - this.#machine.rounds.survivorBytes)
-    if (!isAtSizeLimit(this.#config, { logStart, end: { ...end, logBytes } })) return
+    const { state, survivorBytes } = this.#machine.rounds
+    // The copy of a round must not fill the partition. It counts only when the records that it replaces are gone.
+    const countedBytes = logStart.slot > state.active.slot ? survivorBytes : 0
+    const logBytes = end.logBytes - Math.max(0, copiedBytes - countedBytes)
+    return bytesBelowLimit(this.#config, { logStart, end: { ...end, logBytes } })
+  }
+
+  /** Deleting keys is the way to make room in a compacted topic, so a full one still takes some tombstones. Error: 'topic-full'. */
+  checkRoom(batch: Uint8Array): void {
+    const { freeBytes } = this
+    if (freeBytes > 0) {
+      this.#deletionBytes = 0
+      return
+    }
+    const allowedBytes = this.#config.retentionBytes! * DELETIONS_SHARE
+    const hasAllowance =
+      this.#deletionBytes + batch.length <= allowedBytes && -freeBytes < allowedBytes + OVERSHOOT_BYTES
+    if (isCompacted(this.#config) && hasAllowance && onlyDeletes(batch)) {
+      this.#deletionBytes += batch.length
+      return
+    }
     throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
       hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
     })
@@ -100,14 +134,18 @@ export class Trimming {
 
   turnEnded(): void {
     this.#dueMs = Infinity
+    this.#ages.observe(this.#replica.paxos)
+    if (!this.#chore.isBusy) this.#chore.wake()
+  }
+
+  #nextStep(): Promise<void> | undefined {
     const { retentionMs, retentionBytes } = this.#config
     const { shownFrom } = this.#machine
     const { logStart } = this.#replica.paxos
     const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
-    this.#ages.observe(this.#replica.paxos)
-    if (!hasBound || !this.#replica.isLeader || this.#isProposing || this.#replica.isMarking) return
+    if (!hasBound || !this.#replica.isLeader || this.#replica.isMarking) return undefined
     // Until the log starts at the last round, it holds its survivors twice.
-    if (logStart.slot <= this.#machine.rounds.state.freeThrough) return
+    if (logStart.slot <= this.#machine.rounds.state.freeThrough) return undefined
     const wallMs = this.#time.nowMs()
     const { settlesInMs } = this.#time
     const extent = {
@@ -115,16 +153,16 @@ export class Trimming {
       ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
     }
     const step = nextRetentionStep(this.#config, extent, wallMs, () => this.#reached())
-    if (step.kind === 'trim') return void this.#run(() => this.#propose(step.trim, PROPOSE_TIMEOUT_MS))
+    if (step.kind === 'trim') return this.#propose(step.trim, PROPOSE_TIMEOUT_MS)
     // A cut is measured from the log start, so it waits until the records of the last one are freed.
-    if (
-      shownFrom <= logStart.offset &&
-      (this.#cutSurvivors(extent) || this.#cutBySize(extent) || this.#cutByAge(extent, wallMs))
-    )
-      return
-    if (step.againAtMs === Infinity) return
+    const cutting =
+      shownFrom <= logStart.offset
+        ? (this.#cutSurvivors(extent) ?? this.#cutBySize(extent) ?? this.#cutByAge(extent, wallMs))
+        : undefined
+    if (cutting !== undefined || step.againAtMs === Infinity) return cutting
     const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
     this.#dueMs = Math.min(this.#dueMs, this.#clock.nowMs() + Math.max(1, restMs))
+    return undefined
   }
 
   /** Whether the entries up to this slot may be freed. */
@@ -132,48 +170,45 @@ export class Trimming {
     return !this.#replica.isLeader || slot <= this.#reached()
   }
 
-  /** Trims the oldest survivors of a round if the log is too large. Returns whether that has started. */
-  #cutSurvivors(extent: RetainedExtent): boolean {
+  /** Trims the oldest survivors of a round if the log is too large. */
+  #cutSurvivors(extent: RetainedExtent): Promise<void> | undefined {
     const { rounds, shownFrom } = this.#machine
-    if (shownFrom >= rounds.state.active.below) return false
+    if (shownFrom >= rounds.state.active.below) return undefined
     const cutBytes = (survivorBytes: number) =>
       surplusSurvivorBytes(this.#config, extent, survivorBytes, this.#isExact.bytes)
-    if (cutBytes(rounds.survivorBytes) === 0) return false
+    if (cutBytes(rounds.survivorBytes) === 0) return undefined
     const shown = rounds.survivors.slice(rounds.indexAt(shownFrom))
     let bytes = cutBytes(shown.reduce((sum, { byteLength }) => sum + byteLength, 0))
     const last = shown.filter(({ byteLength }) => (bytes -= byteLength) >= 0).at(-1)
-    if (last === undefined || !this.#isDue(this.#cutAtMs.bytes)) return false
-    this.#cut('bytes', RETRY_MS, () => Promise.resolve(last.endOffset))
-    return true
+    if (last === undefined || !this.#isDue(this.#cutAtMs.bytes)) return undefined
+    return this.#cut('bytes', RETRY_MS, () => Promise.resolve(last.endOffset))
   }
 
-  /** Trims between checkpoints if the log is too large. Returns whether that has started. */
-  #cutBySize(extent: RetainedExtent): boolean {
+  /** Trims between checkpoints if the log is too large. */
+  #cutBySize(extent: RetainedExtent): Promise<void> | undefined {
     const bytes = surplusBytes(this.#config, extent, this.#isExact.bytes)
     if (bytes === 0) this.#isExact.bytes = false
     const isNew = this.#isExact.bytes || extent.end.logBytes > this.#searchedBytes
-    if (bytes === 0 || !isNew || !this.#isDue(this.#cutAtMs.bytes)) return false
-    this.#cut('bytes', RETRY_MS, async () => {
+    if (bytes === 0 || !isNew || !this.#isDue(this.#cutAtMs.bytes)) return undefined
+    return this.#cut('bytes', RETRY_MS, async () => {
       const offset = await this.#search.offsetAfter(bytes)
       if (offset <= extent.logStart.offset) this.#searchedBytes = extent.end.logBytes
       return offset
     })
-    return true
   }
 
   /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
-  #cutByAge({ logStart, end }: RetainedExtent, wallMs: number): boolean {
+  #cutByAge({ logStart, end }: RetainedExtent, wallMs: number): Promise<void> | undefined {
     const limit = ageLimit(this.#config)
     const first = this.#machine.rounds.hasBegun ? this.#machine.shownFrom : logStart.offset
-    if (limit === undefined || end.offset === first) return false
+    if (limit === undefined || end.offset === first) return undefined
     const waitMs = trustedInMs(this.#time, limit.ms)
-    if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return false
+    if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return undefined
     const allowanceMs = this.#isExact.age ? 0 : 2 * limit.segmentMs
-    this.#cut('age', limit.segmentMs, async () => {
+    return this.#cut('age', limit.segmentMs, async () => {
       const overdue = await this.#search.offsetAt(wallMs - limit.ms - allowanceMs)
       return overdue > first ? this.#search.offsetAt(wallMs - limit.ms) : 0
     })
-    return true
   }
 
   /** Schedules a turn if the time has not come. */
@@ -183,17 +218,15 @@ export class Trimming {
     return false
   }
 
-  #cut(kind: 'bytes' | 'age', pauseMs: number, find: () => Promise<number>): void {
+  async #cut(kind: 'bytes' | 'age', pauseMs: number, find: () => Promise<number>): Promise<void> {
     const isExact = this.#isExact
     const cutAtMs = this.#cutAtMs
-    void this.#run(async () => {
-      const beforeOffset = Math.min(await find(), this.#machine.stableOffset)
-      // A change of the settings replaces both objects. The offset may then be beyond the new retention.
-      if (isExact !== this.#isExact) return
-      if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
-      isExact[kind] = false
-      cutAtMs[kind] = this.#clock.nowMs() + pauseMs
-    })
+    const beforeOffset = Math.min(await find(), this.#machine.stableOffset)
+    // A change of the settings replaces both objects. The offset may then be beyond the new retention.
+    if (isExact !== this.#isExact) return
+    if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
+    isExact[kind] = false
+    cutAtMs[kind] = this.#clock.nowMs() + pauseMs
   }
 
   #extent(): RetainedExtent {
@@ -216,20 +249,6 @@ export class Trimming {
   #reached(): number {
     const voters = this.#replica.paxos.progress(this.#clock.moment())
     return Math.min(...voters.filter(({ inSync }) => inSync).map(({ acceptedSlot }) => acceptedSlot))
-  }
-
-  /** Wakes the replica afterwards, so that `turnEnded` retries a failure or takes the next step. */
-  async #run(step: () => Promise<void>): Promise<void> {
-    this.#isProposing = true
-    try {
-      await step()
-    } catch (error) {
-      if (error instanceof InvariantError) throw error
-      await sleep(this.#clock, RETRY_MS)
-    } finally {
-      this.#isProposing = false
-    }
-    this.#replica.wake()
   }
 
   async #propose(trim: Trim, timeoutMs: number): Promise<void> {

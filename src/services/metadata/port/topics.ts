@@ -71,4 +71,6 @@ export interface PartitionState {
   readonly sizeBytes: number | undefined
   /** Compaction or an erasure may have removed records between the offsets. */
   readonly hasGaps?: boolean
+  /** What the retention, the compaction or an erasure of a replica waits for. */
+  readonly problem?: string
 }

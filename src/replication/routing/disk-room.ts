@@ -1,0 +1,113 @@
+import { SynodError } from '../../base/errors.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import type { Timers } from '../../base/time/clock.ts'
+import { jsonCodec, type Call } from './call.ts'
+import type { CallTable } from './call-table.ts'
+import type { DiskSpace } from '../storage/folder.ts'
+import type { LogStore } from '../storage/log-store.ts'
+
+const MIB = 1024 * 1024
+const TIMEOUT_MS = 2_000
+/** A reservation ends by itself after this long, because its holder may have died. */
+const LEASE_MS = 30_000
+/** The holder of a reservation renews it this often, with the bytes that it has yet to write. */
+export const RENEW_ROOM_MS = 2_000
+/** New work leaves this much free beside its own bytes, because LevelDB holds a table twice while it rewrites it. */
+const MARGIN = { bytes: 16 * MIB, share: 1 / 8 }
+/** The part of a disk's reserve that work may borrow if its end frees space. */
+const BORROWED_SHARE = 1 / 2
+
+export interface RoomClaim {
+  /** A claim replaces an earlier one with this name. */
+  readonly name: string
+  /** What the work has yet to write. 0 ends the reservation. */
+  readonly bytes: number
+  /**
+   * - `new`: the work must fit beside all other reservations, and leave the disk open for writes.
+   * - `freeing`: like `new`, but it frees more than it writes. It may borrow from the reserve of a disk that is full already.
+   * - `begun`: only its end frees what it has written, so it may borrow from the reserve.
+   */
+  readonly stage: 'new' | 'freeing' | 'begun'
+}
+
+/**
+ * Reserves disk space for background work that writes a copy of a log (../DESIGN.md#room-on-the-disk). Each broker keeps the
+ * reservations of its own disk, in memory.
+ */
+export class DiskRoom {
+  readonly #store: Pick<LogStore, 'space'>
+  readonly #clock: Pick<Timers, 'nowMs'>
+  readonly #calls: CallTable
+  /** Responds with the bytes that are missing, or with 0. */
+  readonly #call: Call<RoomClaim, number>
+  readonly #held = new Map<string, { readonly bytes: number; readonly untilMs: number }>()
+
+  constructor(store: Pick<LogStore, 'space'>, clock: Pick<Timers, 'nowMs'>, calls: CallTable) {
+    this.#store = store
+    this.#clock = clock
+    this.#calls = calls
+    this.#call = calls.define({
+      name: 'reserve-room',
+      request: jsonCodec(),
+      reply: jsonCodec(),
+      effect: () => 'idempotent',
+      run: (claim) => this.#take(claim),
+    })
+  }
+
+  /** Reserves the room on all of these brokers that respond, or on none. Error: 'disk-full'. */
+  async reserve(brokers: readonly BrokerId[], claim: RoomClaim): Promise<void> {
+    const replies = await this.#calls.askAll(brokers, this.#call, claim, { timeoutMs: TIMEOUT_MS })
+    const [broker, missing] = [...replies].find(([, bytes]) => bytes > 0) ?? []
+    if (missing === undefined) return
+    await this.release(brokers, claim.name)
+    throw new SynodError(
+      'disk-full',
+      `It needs room for a copy of ${mebibytes(claim.bytes)}, and the disk of broker ${broker} lacks ${mebibytes(missing)} for that.`,
+      { hint: 'Free some space there, or add some.' },
+    )
+  }
+
+  async release(brokers: readonly BrokerId[], name: string): Promise<void> {
+    await this.#calls.askAll(brokers, this.#call, { name, bytes: 0, stage: 'new' }, { timeoutMs: TIMEOUT_MS })
+  }
+
+  /** Whether further records would leave too little for the work that has begun. Without it, that work could never give its room back. */
+  isNeeded({ freeBytes, reserveBytes = 0 }: DiskSpace): boolean {
+    const reserved = this.#reservedBytes()
+    return reserved > 0 && freeBytes - reserved < reserveBytes * (1 - BORROWED_SHARE) + 2 * MARGIN.bytes
+  }
+
+  async #take({ name, bytes, stage }: RoomClaim): Promise<number> {
+    if (bytes === 0) {
+      this.#held.delete(name)
+      return 0
+    }
+    const { freeBytes, full, reserveBytes = 0 } = await this.#store.space()
+    this.#held.delete(name)
+    const mayBorrow = stage === 'begun' || (stage === 'freeing' && full)
+    const keptBytes = mayBorrow
+      ? reserveBytes * (1 - BORROWED_SHARE)
+      : reserveBytes + MARGIN.bytes + bytes * MARGIN.share
+    const missing = Math.ceil(bytes + this.#reservedBytes() + keptBytes - freeBytes)
+    if (missing > 0 || (full && !mayBorrow)) return Math.max(1, missing)
+    this.#held.set(name, { bytes, untilMs: this.#clock.nowMs() + LEASE_MS })
+    return 0
+  }
+
+  #reservedBytes(): number {
+    let sum = 0
+    for (const [name, { bytes, untilMs }] of this.#held) {
+      if (untilMs > this.#clock.nowMs()) sum += bytes
+      else this.#held.delete(name)
+    }
+    return sum
+  }
+}
+
+/** Two digits are enough, and keep a message the same while the free space wavers. */
+function mebibytes(bytes: number): string {
+  const count = Math.ceil(bytes / MIB)
+  const step = 10 ** Math.max(0, String(count).length - 2)
+  return `${Math.ceil(count / step) * step} MiB`
+}

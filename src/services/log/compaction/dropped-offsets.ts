@@ -1,0 +1,42 @@
+import type { OffsetRange } from '../records/compaction-steps.ts'
+
+/** The state of a partition holds this many ranges. */
+const RANGES_MAX = 128
+const UNJOINED_MAX = 16 * RANGES_MAX
+
+/**
+ * Collects the offsets of the records that went without a successor: expired tombstones and erased records. A group that has not
+ * processed such a record has lost it. To stay small, the list joins the ranges that lie closest, so it may include other offsets.
+ */
+export class DroppedOffsets {
+  #ranges: OffsetRange[] = []
+
+  add(from: number, below = from + 1): void {
+    if (from < below && this.#ranges.push({ from, below }) >= UNJOINED_MAX)
+      this.#ranges = fewest(this.#ranges)
+  }
+
+  /** Ascending, and at most 128. It omits what lies below `logStart`, because groups count trimmed records anyway. */
+  joinedWith(earlier: readonly OffsetRange[], logStart: number): OffsetRange[] {
+    return fewest([...earlier, ...this.#ranges].filter(({ below }) => below > logStart))
+  }
+}
+
+function fewest(ranges: readonly OffsetRange[]): OffsetRange[] {
+  const apart = joined(
+    ranges.toSorted((a, b) => a.from - b.from),
+    0,
+  )
+  const distances = apart.slice(1).map(({ from }, at) => from - apart[at]!.below)
+  return joined(apart, distances.sort((a, b) => b - a)[RANGES_MAX - 1] ?? 0)
+}
+
+function joined(ascending: readonly OffsetRange[], distanceMax: number): OffsetRange[] {
+  const ranges: OffsetRange[] = []
+  for (const { from, below } of ascending) {
+    const last = ranges.at(-1)
+    if (last === undefined || from - last.below > distanceMax) ranges.push({ from, below })
+    else ranges[ranges.length - 1] = { from: last.from, below: Math.max(last.below, below) }
+  }
+  return ranges
+}

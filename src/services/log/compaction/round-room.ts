@@ -1,0 +1,87 @@
+import { hasCode } from '../../../base/errors.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import { RENEW_ROOM_MS, type DiskRoom, type RoomClaim } from '../../../replication/routing/disk-room.ts'
+import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
+
+/** While a round waits for room, reading the log to measure it takes at most this share of the time. */
+const MEASURING_SHARE = 1 / 20
+
+/** What a round has yet to copy. */
+export interface CopySize {
+  /** An upper bound that costs nothing. */
+  readonly bytesMax: number
+  /** The size of the entries that the round lets go. */
+  readonly logBytes: number
+  /** Some of its copies are in the log already. */
+  readonly hasBegun: boolean
+  /** Reads the log, and returns the bytes of the survivors. */
+  readonly measure: () => Promise<number>
+}
+
+/** The reservation of one partition's rounds, on the disks of all its replicas. Its methods fail with 'disk-full'. */
+export class RoundRoom {
+  readonly #disks: Pick<DiskRoom, 'reserve' | 'release'>
+  readonly #replica: AnyReplica
+  readonly #clock: Clock
+  #leftBytes = 0
+  #renewAtMs = Infinity
+  /** The last claim that did not fit, and until when it stands for the next round. */
+  #refused: (Omit<RoomClaim, 'name'> & { readonly untilMs: number }) | undefined
+
+  constructor(disks: Pick<DiskRoom, 'reserve' | 'release'>, replica: AnyReplica, clock: Clock) {
+    this.#disks = disks
+    this.#replica = replica
+    this.#clock = clock
+  }
+
+  /** Fails before a round has read anything, if the last one found no room and there still is none. */
+  async checkRefused(): Promise<void> {
+    const refused = this.#refused
+    if (refused !== undefined && this.#clock.nowMs() < refused.untilMs) await this.#claim(refused)
+    this.#refused = undefined
+  }
+
+  /** A log that is mostly replaced records needs far less than its size, so a refusal leads to an exact count. */
+  async reserve({ bytesMax, logBytes, hasBegun, measure }: CopySize, startedAtMs: number): Promise<void> {
+    try {
+      return await this.#claim({ bytes: bytesMax, stage: hasBegun ? 'begun' : 'new' })
+    } catch (error) {
+      if (!hasCode(error, 'disk-full')) throw error
+    }
+    const bytes = await measure()
+    const stage = hasBegun ? 'begun' : 2 * bytes <= logBytes ? 'freeing' : 'new'
+    const nowMs = this.#clock.nowMs()
+    this.#refused = { bytes, stage, untilMs: nowMs + (nowMs - startedAtMs) / MEASURING_SHARE }
+    await this.#claim({ bytes, stage })
+    this.#refused = undefined
+  }
+
+  /** Call it after each step of a round, with the bytes that the step has copied. */
+  async renew(copiedBytes: number): Promise<void> {
+    this.#leftBytes = Math.max(1, this.#leftBytes - copiedBytes)
+    if (this.#clock.nowMs() >= this.#renewAtMs) await this.#claim({ bytes: this.#leftBytes, stage: 'begun' })
+  }
+
+  /** The next leader continues under the same name, so a replica that no longer leads leaves the reservation to it. */
+  async release(): Promise<void> {
+    const isHeld = this.#renewAtMs !== Infinity
+    this.#renewAtMs = Infinity
+    if (isHeld && (this.#replica.isLeader || this.#replica.isStopped))
+      await this.#disks.release(this.#brokers(), this.#name)
+  }
+
+  async #claim({ bytes, stage }: Omit<RoomClaim, 'name'>): Promise<void> {
+    this.#renewAtMs = Infinity
+    await this.#disks.reserve(this.#brokers(), { name: this.#name, bytes, stage })
+    this.#leftBytes = bytes
+    this.#renewAtMs = this.#clock.nowMs() + RENEW_ROOM_MS
+  }
+
+  get #name(): string {
+    return `round ${this.#replica.group}`
+  }
+
+  #brokers() {
+    return this.#replica.paxos.progress(this.#clock.moment()).map(({ broker }) => broker)
+  }
+}
