@@ -141,16 +141,19 @@ export function isChangeableRefusal(error: unknown): error is SynodError {
 }
 
 /**
- * Runs the steps that follow a change, which `done` names: "The group was created". Most errors would tell the client that its request
- * has had no effect, so these get the fact `sideEffects`.
+ * Most errors tell the client that its request has had no effect. This corrects one that comes after a change, which `change` names:
+ * "The group is deleted".
  */
-export async function afterChange<Result>(done: string, steps: () => Promise<Result>): Promise<Result> {
-  try {
-    return await steps()
-  } catch (cause) {
-    if (!(cause instanceof SynodError) || cause.facts['sideEffects'] === 'possible') throw cause
-    const { code, message, hint, facts, retryAfterMs, isSafeToRetry } = cause
-    const more = { hint, facts: { ...facts, sideEffects: 'possible' }, retryAfterMs, isSafeToRetry, cause }
-    throw new SynodError(code, `${done}, but the rest of the request failed. ${message}`, more)
-  }
+export function withSideEffects(change: string, cause: unknown): unknown {
+  if (!(cause instanceof SynodError) || cause.facts['sideEffects'] === 'possible') return cause
+  const { code, message, hint, facts, retryAfterMs, isSafeToRetry } = cause
+  const more = { hint, facts: { ...facts, sideEffects: 'possible' }, retryAfterMs, isSafeToRetry, cause }
+  return new SynodError(code, `${change}, but the request did not finish. ${message}`, more)
+}
+
+/** Runs the steps that follow a change. See `withSideEffects`. */
+export function afterChange<Result>(change: string, steps: () => Promise<Result>): Promise<Result> {
+  return steps().catch((error: unknown) => {
+    throw withSideEffects(change, error)
+  })
 }

@@ -1,5 +1,5 @@
 // What a key or an issuer owns: the work that goes on after its requests have ended.
-import { ignoreExpected, SynodError } from '../../base/errors.ts'
+import { afterChange, ignoreExpected, SynodError } from '../../base/errors.ts'
 import { keyOwner } from '../../services/access/owner.ts'
 import { ANONYMOUS, authorOf } from '../../services/access/principal.ts'
 import { missingGrants } from '../../services/access/requirements.ts'
@@ -84,8 +84,10 @@ export async function transferWork(caller: Caller, group: string, keyId: string)
     )
   caller.authorizeAgain({ rule: 'admin' })
   if (work.webhooks.length > 0) await webhooks.transfer(group, owner, authorOf(caller.principal))
-  if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
-  await topics.propagate()
+  await afterChange('Some of the work may have been transferred', async () => {
+    if (work.schedules.length > 0) await schedules.transfer(group, owner, caller.meter.holder)
+    await topics.propagate()
+  })
   return { ...work, transactions: 0 }
 }
 

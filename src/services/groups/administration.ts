@@ -1,4 +1,4 @@
-import { configError, groupConfigDiffers, hasCode } from '../../base/errors.ts'
+import { configError, groupConfigDiffers, hasCode, withSideEffects } from '../../base/errors.ts'
 import type {
   AlteredGroup,
   ConsumerGroups,
@@ -143,16 +143,21 @@ export class Administration {
           : 0
       starts.push({ partition, nextOffset: Math.min(nextOffset, end) })
     }
-    await this.delete(ref, undefined).catch((error: unknown) => {
-      if (!hasCode(error, 'group-not-found')) throw error
-    })
+    const wasDeleted = await this.delete(ref, undefined).then(
+      () => true,
+      (error: unknown) => {
+        if (!hasCode(error, 'group-not-found')) throw error
+      },
+    )
     const { paused, progress, createdByKafka } = copy
     const request = `${createdByKafka ? CREATE_REQUEST_PREFIX : ''}${this.#host.newId()}`
     const { group, created } = await this.#createNew(
       ref,
       { ...copy, starts },
       { request, restored: { paused, progress } },
-    )
+    ).catch((error: unknown) => {
+      throw wasDeleted ? withSideEffects('The earlier copy of the group is deleted', error) : error
+    })
     if (created) return group
     throw overloaded(
       `Group '${ref.name}' was not restored, because a worker has just created it. Stop the workers, and retry.`,

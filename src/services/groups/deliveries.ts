@@ -1,5 +1,5 @@
 import type { Traffic } from '../../base/observability/traffic.ts'
-import { hasCode, ignoreExpected, isTransient } from '../../base/errors.ts'
+import { hasCode, ignoreExpected, isTransient, withSideEffects } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
@@ -111,10 +111,12 @@ export class Deliveries {
       reply: undefined,
     }
     const attempts = this.#attempts(fetch).catch((error: unknown) => {
-      if (!isTransient(error, 'read') && !hasCode(error, 'outcome-unknown')) throw error
+      const hasSettled = settle.length > 0 && fetch.reply !== undefined
+      if (!isTransient(error, 'read') && !hasCode(error, 'outcome-unknown'))
+        throw hasSettled ? withSideEffects('The earlier deliveries are settled', error) : error
       this.#cancel(fetch)
       // The client must learn that its settlements have taken effect. Its next fetch reports the error.
-      if (settle.length > 0 && fetch.reply !== undefined) return nothing(fetch.reply)
+      if (hasSettled) return nothing(fetch.reply)
       throw error
     })
     const fetched = await unlessAborted(fetch, attempts)

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { SynodError, type ErrorCode } from '../../../base/errors.ts'
+import { afterChange, SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { authorize, permits } from '../../../services/access/requirements.ts'
@@ -184,8 +184,10 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       c.env.meter.payPartitions(c.env.ports.topics.known(name)?.partitions.length ?? 0)
       const { topics, schedules, operations } = c.env.ports
       // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.
-      const scheduleLogs = await schedules.erase(topics.known(name), keys, c.env.meter.holder)
-      const operation = await operations.erase(name, keys, authorOf(c.env.principal), scheduleLogs)
+      const operation = await afterChange('Schedules with these keys may have been cancelled', async () => {
+        const scheduleLogs = await schedules.erase(topics.known(name), keys, c.env.meter.holder)
+        return operations.erase(name, keys, authorOf(c.env.principal), scheduleLogs)
+      })
       c.env.changes?.set('operation', operation.id)
       return c.json(operationJson(operation), 202, locationOf(operation))
     },

@@ -1,4 +1,4 @@
-import { hasCode, SynodError } from '../../../base/errors.ts'
+import { hasCode, SynodError, withSideEffects } from '../../../base/errors.ts'
 import type { LightAbort } from '../../../base/time/light-abort.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type {
@@ -64,7 +64,7 @@ export async function fetchDelivery(
     // With an idempotency key, a retry may already have received the same records. If the release fails, their lease expires.
     if (delivery !== undefined && request.idempotencyKey === undefined)
       await caller.ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
-    throw error
+    throw request.settle === undefined ? error : withSideEffects('The earlier deliveries are settled', error)
   }
 }
 

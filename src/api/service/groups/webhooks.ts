@@ -1,5 +1,5 @@
 // The rules for webhooks. A webhook is a definition and a consumer group, and these functions keep the two together.
-import { hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
+import { afterChange, hasCode, ignoreExpected, type SynodError } from '../../../base/errors.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { GroupRef } from '../../../services/groups/port/groups.ts'
@@ -61,9 +61,11 @@ export async function putWebhook(
   await ports.groups.create(group, { mode: 'queue', selection, starts, config: initial })
   if (existing !== undefined && Object.keys(config).length > 0)
     await ports.groups.alter(group, { config }, undefined)
-  const secret = await ports.webhooks.put(ref, spec, by)
-  await ports.topics.propagate()
-  return secret
+  return afterChange("The webhook's group has the new settings", async () => {
+    const secret = await ports.webhooks.put(ref, spec, by)
+    await ports.topics.propagate()
+    return secret
+  })
 }
 
 /** The group goes first, so that a request that fails halfway can be repeated. Error: 'not-found'. */
@@ -73,8 +75,10 @@ export async function deleteWebhook(caller: Caller, ref: WebhookRef): Promise<vo
   await groups.delete(groupRefOf(caller, ref), undefined).catch((error: unknown) => {
     if (!hasCode(error, 'group-not-found')) throw error
   })
-  await webhooks.delete(ref, authorOf(caller.principal))
-  await topics.propagate()
+  await afterChange("The webhook's group is deleted", async () => {
+    await webhooks.delete(ref, authorOf(caller.principal))
+    await topics.propagate()
+  })
 }
 
 /** The webhooks that the caller may manage, after the `webhookKey` `after`. */

@@ -10,7 +10,7 @@ import {
 } from '../port/log.ts'
 import type { Marker, Participant, TransactionRef } from '../port/transaction.ts'
 import { cleanupOf, type TopicConfig } from '../../../base/topic-settings.ts'
-import type { SynodError } from '../../../base/errors.ts'
+import { afterChange, type SynodError } from '../../../base/errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../../consensus/paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
 import type { BatchLocation } from '../../../replication/storage/log-store.ts'
@@ -383,7 +383,9 @@ export class Partition implements HostedGroup, Participant {
     await this.#trimming.hide(start, timeoutMs)
     if (start < beforeOffset) {
       const body = encodeStep({ kind: 'hide', beforeOffset })
-      await this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs })
+      await afterChange(`The records below offset ${start} are trimmed`, () =>
+        this.replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs }),
+      )
     }
     return this.logStart
   }
