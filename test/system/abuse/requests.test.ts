@@ -129,7 +129,7 @@ test('A cluster survives invalid requests and stores only acknowledged records',
     const plain = await call(url, `${TOPIC}/subscribe`)
     assert.match(
       String(plain.body['hint']),
-      /^wscat -c 'ws:\/\/127\.0\.0\.1:\d+\/v1\/topics\/kept\/subscribe/,
+      /^wscat -c ws:\/\/127\.0\.0\.1:\d+\/v1\/topics\/kept\/subscribe/,
     )
   })
   await t.test('Returns a problem for malformed HTTP and closes the connection', async () => {
