@@ -1053,6 +1053,7 @@ components:
         - key-required
         - topic-closed
         - topic-read-only
+        - topic-restoring
         - topic-not-restoring
         - not-a-replica
         - reassignment-in-progress

@@ -56,7 +56,7 @@ components:
         - 416: `offset-out-of-range`
         - 426: `upgrade-required`
         - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-        - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
+        - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
         - 431: `headers-too-large`
         - 500: `internal`
         - 504: `outcome-unknown`, `replica-behind`
@@ -189,6 +189,7 @@ components:
         - key-required
         - topic-closed
         - topic-read-only
+        - topic-restoring
         - topic-not-restoring
         - not-a-replica
         - reassignment-in-progress
@@ -3400,6 +3401,10 @@ components:
         encoded:
           type: string
           description: "Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it."
+        owner:
+          type: string
+          pattern: ^key:[0-9A-Za-z]{12}$
+          description: "Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key."
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
@@ -8850,6 +8855,7 @@ paths:
       summary: Create or replace a named schedule
       description: The record is checked now, and is appended exactly once when it is due, or at each turn of `cron`. After an outage, a recurring schedule makes up for one turn only. Replacing a schedule before it is due postpones it. Needs `produce:{topic}`.
       x-problems:
+        - topic-not-restoring
         - topic-not-found
         - topic-deleted
         - no-leader
@@ -9746,6 +9752,7 @@ paths:
         - group-not-found
         - group-config-differs
         - too-many-groups
+        - topic-restoring
       parameters:
         - $ref: "#/components/parameters/topic-path"
         - $ref: "#/components/parameters/from-query"
@@ -10195,6 +10202,7 @@ paths:
         - offset-out-of-range
         - replica-behind
         - replica-damaged
+        - topic-restoring
         - group-config-differs
         - too-many-groups
         - upgrade-unfinished
@@ -10351,6 +10359,7 @@ paths:
         - offset-out-of-range
         - replica-behind
         - replica-damaged
+        - topic-restoring
         - group-config-differs
         - too-many-groups
         - upgrade-unfinished
@@ -10604,6 +10613,7 @@ paths:
         - offset-out-of-range
         - replica-behind
         - replica-damaged
+        - topic-restoring
         - group-config-differs
         - too-many-groups
         - upgrade-unfinished
@@ -11063,6 +11073,7 @@ paths:
         - offset-out-of-range
         - replica-behind
         - replica-damaged
+        - topic-restoring
         - group-config-differs
         - too-many-groups
         - upgrade-unfinished
@@ -11120,6 +11131,7 @@ paths:
         - offset-out-of-range
         - replica-behind
         - replica-damaged
+        - topic-restoring
         - group-config-differs
         - too-many-groups
         - upgrade-unfinished
@@ -11940,6 +11952,7 @@ paths:
         - invalid-field
         - batch-too-large
         - unsupported-media-type
+        - topic-restoring
         - upgrade-unfinished
         - no-leader
         - no-quorum

@@ -203,6 +203,12 @@ export const ERRORS = {
     cause: 'The topic has an origin. It can be read, but takes only copies until its restore has ended.',
     hint: 'Wait for the restore, or resume it. To keep the topic as it is, PATCH it with {"config":{"origin":null}}.',
   }),
+  'topic-restoring': temporary({
+    title: 'The restore of the topic has not ended',
+    cause:
+      'The topic has an origin, so it may still lack records and groups. Workers and erasures must wait until it is whole.',
+    hint: 'Retry. If the restore was interrupted, run it again: the setting `origin` of the topic names its backup.',
+  }),
   'topic-not-restoring': permanent({
     title: 'The topic takes no copies',
     cause: 'Only a topic that was created with an origin takes copies, and only until that is cleared.',

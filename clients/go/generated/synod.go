@@ -152,6 +152,7 @@ const (
 	ErrorCodeTopicNotFound          ErrorCode = "topic-not-found"
 	ErrorCodeTopicNotRestoring      ErrorCode = "topic-not-restoring"
 	ErrorCodeTopicReadOnly          ErrorCode = "topic-read-only"
+	ErrorCodeTopicRestoring         ErrorCode = "topic-restoring"
 	ErrorCodeTransactionBusy        ErrorCode = "transaction-busy"
 	ErrorCodeTransactionEnded       ErrorCode = "transaction-ended"
 	ErrorCodeTransactionsDisabled   ErrorCode = "transactions-disabled"
@@ -306,6 +307,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeTopicNotRestoring:
 		return true
 	case ErrorCodeTopicReadOnly:
+		return true
+	case ErrorCodeTopicRestoring:
 		return true
 	case ErrorCodeTransactionBusy:
 		return true
@@ -4295,6 +4298,9 @@ type ScheduleInput struct {
 
 	// KeyBase64 Instead of `key`: any bytes, in base64.
 	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Owner Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key.
+	Owner *string `json:"owner,omitempty"`
 
 	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`

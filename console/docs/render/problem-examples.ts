@@ -79,6 +79,7 @@ export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
     ...PRODUCE,
     "Topic 'orders' is being restored from a backup, and accepts no other records.",
   ],
+  'topic-restoring': ['-X POST', `${ORDERS}/groups/mailer/fetch`, "Topic 'orders' is still being restored."],
   'topic-not-restoring': [
     '-X POST',
     `${ORDERS}/partitions/0/copy`,

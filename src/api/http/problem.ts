@@ -78,6 +78,7 @@ export const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   'replica-damaged': 503,
   'transactions-disabled': 409,
   'transaction-busy': 503,
+  'topic-restoring': 503,
   'partial-append': 503,
   'outcome-unknown': 504,
   'replica-behind': 504,

@@ -9,7 +9,7 @@ import type {
 } from './port/groups.ts'
 import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
 import type { GroupInfo, GroupPosition, RecordAction, RecordState } from './port/status.ts'
-import { requireRestoring } from '../log/port/copy.ts'
+import { requireWhole, requireRestoring } from '../log/port/copy.ts'
 import { groupNotFound, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/reports/record-list.ts'
@@ -103,6 +103,7 @@ export class Administration {
 
   async create(ref: GroupRef, spec: GroupSpec): ReturnType<ConsumerGroups['create']> {
     const existing = await this.find(ref)
+    if (existing === undefined) requireWhole(ref.topic)
     const result =
       existing === undefined ? await this.#createNew(ref, spec) : { group: existing, created: false }
     const differences = result.created ? [] : groupDifferences(spec, result.group)
@@ -159,9 +160,7 @@ export class Administration {
       throw wasDeleted ? withSideEffects('The earlier copy of the group is deleted', error) : error
     })
     if (created) return group
-    throw overloaded(
-      `Group '${ref.name}' was not restored, because a worker has just created it. Stop the workers, and retry.`,
-    )
+    throw overloaded(`Another request is restoring group '${ref.name}' at the same time.`)
   }
 
   describe(ref: GroupRef) {

@@ -1,6 +1,7 @@
 import type { Traffic } from '../../base/observability/traffic.ts'
 import { hasCode, ignoreExpected, isTransient, withSideEffects } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
+import { requireWhole } from '../log/port/copy.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
 import { GROUP_LIMITS } from './port/settings.ts'
 import type { GroupId } from '../../base/ids.ts'
@@ -88,6 +89,7 @@ export class Deliveries {
   }
 
   async fetch(ref: GroupRef, options: FetchRequest): Promise<Fetched> {
+    requireWhole(ref.topic)
     const { clock, newId } = this.#host
     const deadlineMs = clock.nowMs() + options.waitMs
     const settle = (options.settle ?? []).map((settlement) => settleCommand(ref, settlement))

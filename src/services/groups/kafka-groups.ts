@@ -3,6 +3,7 @@ import { sleep } from '../../base/time/clock.ts'
 import type { PartitionPlacement, Topic } from '../../base/topic.ts'
 import type { Call } from '../../replication/routing/call.ts'
 import type { Router } from '../../replication/routing/router.ts'
+import { requireWhole } from '../log/port/copy.ts'
 import type { Pending } from './coordinator/kafka/classic-requests.ts'
 import { describeKafkaGroup, listKafkaGroups, readKafkaOffsets } from './coordinator/kafka/reports.ts'
 import type { CoordinatorHost } from './coordinator/leadership.ts'
@@ -79,6 +80,7 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   async commit(ref: KafkaGroupRef, { topics, ...commit }: KafkaCommit) {
+    for (const { topic } of topics) requireWhole(topic)
     const stored = topics.map(({ topic: { id, partitions }, offsets }) => ({
       topicId: id,
       partitions: partitions.length,
@@ -88,6 +90,8 @@ export class KafkaGroupCalls implements KafkaGroups {
   }
 
   async offsets(ref: KafkaGroupRef, topics: readonly Topic[] | undefined) {
+    // A consumer that finds no offsets starts over.
+    topics?.forEach(requireWhole)
     return this.call(ref, this.#calls.offsets, { name: ref.name, topicIds: topics?.map(({ id }) => id) })
   }
 

@@ -67,7 +67,9 @@ export function webhooksService(node: Node<Metadata>, { config, requireWritable,
     // Both kinds of events can come by the hundred in one turn.
     const reconciling = new Ticker(clock, Infinity, () => workers.reconcile())
     const reconcileSoon = () => void (workers.isNeeded && reconciling.start(0))
-    metadataGroup.events.on('change', ({ kind }) => kind === 'webhooks-changed' && reconcileSoon())
+    metadataGroup.events.on('change', ({ kind }) => {
+      if (kind === 'webhooks-changed' || kind === 'topic-altered') reconcileSoon()
+    })
     coordinators.events.on('change', reconcileSoon)
     reconcileSoon()
     return {

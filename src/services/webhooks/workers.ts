@@ -27,7 +27,7 @@ export class WebhookWorkers {
     return this.#metadata.webhooks.size + this.#all.size > 0
   }
 
-  /** Call it after a change of the webhooks or of the coordinators. */
+  /** Call it after a change of the webhooks or of the coordinators, and when the restore of a topic ends. */
   reconcile(): void {
     const metadata = this.#metadata
     const shards = metadata.topic(SHARD_TOPIC_NAME)?.partitions ?? []
@@ -46,6 +46,7 @@ export class WebhookWorkers {
     for (const webhook of metadata.webhooks.values()) {
       if (!isHere(webhook) || this.#fetching.has(webhookKey(webhook))) continue
       const topic = metadata.topic(webhook.topic)!
+      if (topic.config.origin !== null) continue
       const worker: WebhookWorker = new WebhookWorker(this.#host, topic, webhook, () =>
         this.#all.delete(worker),
       )

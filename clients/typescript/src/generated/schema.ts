@@ -1845,7 +1845,7 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "invalid-copy" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "record-removed" | "search-too-long" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "key-required" | "topic-closed" | "topic-read-only" | "topic-restoring" | "topic-not-restoring" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "key-changed" | "key-not-found" | "key-index-required" | "key-misplaced" | "key-index-behind" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "transaction-ended" | "transactions-disabled" | "transaction-busy" | "too-many-transactions" | "schedule-not-found" | "too-many-schedules" | "clocks-disagree" | "delivery-lost" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -3820,6 +3820,8 @@ export interface components {
             timeZone?: string;
             /** @description Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it. */
             encoded?: string;
+            /** @description Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key. */
+            owner?: string;
             /** @description Records with the same key stay in one partition, in order. */
             key?: string;
             /** @description Instead of `key`: any bytes, in base64. */
@@ -6330,7 +6332,7 @@ export interface components {
          *     - 416: `offset-out-of-range`
          *     - 426: `upgrade-required`
          *     - 429: `rate-limited`, `too-many-transactions`, `too-many-schedules`
-         *     - 503: `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
+         *     - 503: `topic-restoring`, `key-index-behind`, `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`, `transaction-busy`, `clocks-disagree`
          *     - 431: `headers-too-large`
          *     - 500: `internal`
          *     - 504: `outcome-unknown`, `replica-behind`

@@ -124,6 +124,7 @@ export const POSITION_CODES = [
 
 export const CREATE_CODES = [
   ...POSITION_CODES,
+  'topic-restoring',
   'group-config-differs',
   'too-many-groups',
   'upgrade-unfinished',

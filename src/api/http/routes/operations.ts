@@ -4,6 +4,7 @@ import { afterChange, SynodError, type ErrorCode } from '../../../base/errors.ts
 import { brokerId, BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { authorize, permits } from '../../../services/access/requirements.ts'
+import { requireWhole } from '../../../services/log/port/copy.ts'
 import { ERASED_KEYS_MAX, recoveryJson, type Operation } from '../../../services/metadata/port/operation.ts'
 import { checkName, findTopic } from '../../service/topics.ts'
 import { operationJson, operationSchema } from '../api/cluster-schemas.ts'
@@ -172,7 +173,14 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         body: { content: json(erasureSchema, { keys: ['customer-42'] }), required: true },
       },
       responses: { 202: started },
-      problems: [...TOPIC_MISSING, ...INVALID_BODY, 'overloaded', 'upgrade-unfinished', ...UNREACHABLE],
+      problems: [
+        ...TOPIC_MISSING,
+        ...INVALID_BODY,
+        'topic-restoring',
+        'overloaded',
+        'upgrade-unfinished',
+        ...UNREACHABLE,
+      ],
     },
     hidesBody: true,
     handle: async (c) => {
@@ -180,7 +188,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       const keys = keysOf(c.req.valid('json'))
       c.env.changes?.set('keyCount', keys.length)
       checkName('topic', name)
-      if (keys.length > 0) await findTopic(c.env, name)
+      if (keys.length > 0) requireWhole(await findTopic(c.env, name))
       c.env.meter.payPartitions(c.env.ports.topics.known(name)?.partitions.length ?? 0)
       const { topics, schedules, operations } = c.env.ports
       // The schedules go first, so that the erasure also covers a record that one of them appends meanwhile.

@@ -64,7 +64,17 @@ const recurringShape = {
       'Instead of the fields of the record: all of it, byte for byte, as a list with `encoded=true` gives it.',
     ),
 }
-const ownFields = z.object({ ...dueShape, ...recurringShape })
+const ownFields = z.object({
+  ...dueShape,
+  ...recurringShape,
+  owner: z
+    .string()
+    .regex(/^key:[0-9A-Za-z]{12}$/, 'expected key:ID')
+    .optional()
+    .describe(
+      'Only for an administrator who restores the topic: the key that owned the schedule, as `key:ID`. The schedule waits while the cluster lacks that key.',
+    ),
+})
 
 const scheduleInputSchema = z.strictObject({ ...ownFields.shape, ...recordShape }).openapi('ScheduleInput', {
   description:
@@ -152,6 +162,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
         201: jsonResponse('Created.', scheduleReceiptSchema),
       },
       problems: [
+        'topic-not-restoring',
         ...CHANGE_PROBLEMS,
         ...INVALID_BODY,
         ...PARTITION_MISSING,
@@ -313,7 +324,7 @@ export const SCHEDULE_ENDPOINTS: readonly Endpoint[] = [
 /** Errors: those of `parseRecordWith` and `parseEncoded`. */
 function parseSchedule({ body, incoming }: ApiRequest) {
   const { placed, hasRecord, others } = parseRecordWith(body, Object.keys(ownFields.shape))
-  const { cron, timeZone, encoded, ...due } = validateFields(ownFields, others)
+  const { cron, timeZone, encoded, owner, ...due } = validateFields(ownFields, others)
   const hint =
     'Send {"delay":"10m","value":…}, {"at":"2030-01-31T09:00:00Z","value":…} or {"cron":"0 9 * * MON","value":…}.'
   if ((cron ?? due.delay ?? due.at) === undefined)
@@ -340,9 +351,22 @@ function parseSchedule({ body, incoming }: ApiRequest) {
       'The schedule has no record.',
       'Add "value" or "text". To change only the time of a schedule, send this body with PATCH.',
     )
+  if (encoded === undefined && owner !== undefined)
+    throw fieldError(
+      'invalid-field',
+      '/owner',
+      "Only a schedule with 'encoded' can name its owner.",
+      'Leave it out.',
+    )
   const recurrence = cron === undefined ? undefined : { cron: cron.trim(), timeZone: timeZone ?? 'UTC' }
   const timing: ScheduleTiming = { ...timingOf(due, 'invalid-field'), recurrence }
-  if (encoded !== undefined) return { ...timing, placed: parseEncoded(encoded), isRestored: true }
+  if (encoded !== undefined)
+    return {
+      ...timing,
+      placed: parseEncoded(encoded),
+      isRestored: true,
+      ownerKeyId: owner?.slice('key:'.length),
+    }
   return { ...timing, placed: { ...placed, draft: withContext(placed.draft, contextOf(incoming)) } }
 }
 

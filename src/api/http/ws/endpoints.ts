@@ -77,6 +77,7 @@ export const SUBSCRIBE_ROUTE = {
     'group-not-found',
     'group-config-differs',
     'too-many-groups',
+    'topic-restoring',
   ],
 } satisfies Route
 

@@ -105,6 +105,7 @@ const BY_CODE: Record<ErrorCode, KafkaErrorName | keyof (typeof BY_SCOPE)[ErrorS
   'batch-too-large': 'MESSAGE_TOO_LARGE',
   'topic-closed': 'POLICY_VIOLATION',
   'topic-read-only': 'POLICY_VIOLATION',
+  'topic-restoring': 'busy',
   'too-many-groups': 'POLICY_VIOLATION',
   'too-many-partitions': 'POLICY_VIOLATION',
   'topic-full': 'KAFKA_STORAGE_ERROR',

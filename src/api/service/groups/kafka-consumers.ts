@@ -129,7 +129,10 @@ function changedProfile(
   }
 }
 
-/** As in Kafka, a name that the caller may not read is an error, and an expression covers only what it may read. */
+/**
+ * As in Kafka, a name that the caller may not read is an error, and an expression covers only what it may read.
+ * A topic that is being restored counts as missing, so the member goes on with its other topics.
+ */
 async function subscribedTopics(
   caller: Caller,
   group: string,
@@ -139,7 +142,7 @@ async function subscribedTopics(
   const names = new Set(topicNames.concat(regex === undefined ? [] : await topicsMatching(caller, regex)))
   checkTopicCount(names.size)
   return [...(await findTopics(caller, names)).values()].filter(
-    (found): found is Topic => !(found instanceof Error),
+    (found): found is Topic => !(found instanceof Error) && found.config.origin === null,
   )
 }
 

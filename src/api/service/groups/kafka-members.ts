@@ -12,6 +12,7 @@ import {
   type KafkaMemberId,
 } from '../../../services/groups/port/kafka.ts'
 import { GROUP_LIMITS } from '../../../services/groups/port/settings.ts'
+import { requireWhole } from '../../../services/log/port/copy.ts'
 import { checkRecordable } from '../audit.ts'
 import type { Caller } from '../caller.ts'
 import { checkName, findTopics } from '../topics.ts'
@@ -47,7 +48,10 @@ export async function joinKafkaGroup(
   // A member takes a topic from the other workers only if it may work on it.
   const mayConsume = (topic: string) => permits(caller.principal.grants, 'consume', { topic, group: name })
   const found = await findTopics(caller, new Set([...topics].filter(mayConsume).sort()))
-  const topicIds = [...found.values()].flatMap((topic) => (topic instanceof Error ? [] : [topic.id]))
+  const existing = [...found.values()].flatMap((topic) => (topic instanceof Error ? [] : [topic]))
+  // The members of this protocol divide the topics themselves, so the broker cannot keep one back.
+  existing.forEach(requireWhole)
+  const topicIds = existing.map(({ id }) => id)
   const join = { ...profile, topicIds, mayCreate: caller.options.autoCreateGroups }
   return waiting(caller, name, left, (wait) => caller.ports.kafkaGroups.join(ref, join, wait))
 }

@@ -3,6 +3,8 @@ import { hash, randomUUID } from 'node:crypto'
 import { hasCode, isChangeableRefusal, SynodError } from '../../../base/errors.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { grantedKeys, may } from '../../../services/access/grants.ts'
+import { keyOwner } from '../../../services/access/owner.ts'
+import { requireRestoring } from '../../../services/log/port/copy.ts'
 import { requireWritableTopic } from '../../../services/log/port/log.ts'
 import { GENERATED_NAME_PREFIX } from '../../../services/schedules/port/name.ts'
 import { encodeScheduled, type ScheduledRecord } from '../../../services/schedules/port/scheduled-record.ts'
@@ -24,6 +26,9 @@ import { planAppend, type AppendOptions, type PlacedDraft } from './plan.ts'
 /** Finding the turns of a cron expression costs about as much as this many requests. */
 const CRON_COST = 10
 
+/** A waiting record is appended even if these settings have changed since it was scheduled, so its copy need not meet them. */
+const ANY_RECORD = { recordBytesMax: Infinity, cleanup: 'delete', keyIndex: false } as const
+
 export interface ScheduleRequest extends ScheduleTiming {
   /** Without it, the schedule gets a name of its own. */
   readonly name: string | undefined
@@ -31,6 +36,8 @@ export interface ScheduleRequest extends ScheduleTiming {
   readonly options: AppendOptions
   /** It is a copy, which may wait for a topic that is being restored. */
   readonly isRestored?: boolean
+  /** The key that owns a copy instead of the caller. */
+  readonly ownerKeyId?: string | undefined
 }
 
 /**
@@ -40,7 +47,7 @@ export interface ScheduleRequest extends ScheduleTiming {
 export async function scheduleRecord(
   caller: Caller,
   topic: Topic,
-  { name: given, placed, options, isRestored, ...timing }: ScheduleRequest,
+  { name: given, placed, options, isRestored, ownerKeyId, ...timing }: ScheduleRequest,
 ): Promise<ScheduleChange & { readonly name: string }> {
   // Names are shared by the whole topic, so a grant for keys cannot choose one.
   caller.authorize({ rule: given === undefined ? 'produce-keys' : 'produce', topic: topic.name })
@@ -53,9 +60,16 @@ export async function scheduleRecord(
         hint: 'To make retries safe, send an Idempotency-Key.',
       },
     )
-  let { refusal } = planAppend(caller, topic, placed, options)
+  const isCopy = isRestored === true && topic.config.origin !== null
+  if (isCopy) caller.authorize({ rule: 'manage', topic: topic.name })
+  if (ownerKeyId !== undefined) {
+    caller.authorize({ rule: 'admin' })
+    requireRestoring(topic)
+  }
+  const judged = isCopy ? { ...topic, config: { ...topic.config, ...ANY_RECORD } } : topic
+  let { refusal } = planAppend(caller, judged, placed, options)
   try {
-    if (isRestored !== true || topic.config.origin === null) requireWritableTopic(topic, true)
+    if (!isCopy) requireWritableTopic(topic, true)
   } catch (error) {
     if (idempotency === undefined || !isChangeableRefusal(error)) throw error
     refusal = error
@@ -68,7 +82,7 @@ export async function scheduleRecord(
   const request = {
     ...timing,
     name,
-    owner: caller.ports.access.ownerOf(caller.principal),
+    owner: ownerKeyId === undefined ? caller.ports.access.ownerOf(caller.principal) : keyOwner(ownerKeyId),
     record: encodeScheduled({ ...placed.draft, partition: placed.partition } as ScheduledRecord),
     requestId,
     fingerprint: idempotency === undefined ? '' : digestOf(idempotency.fingerprint),

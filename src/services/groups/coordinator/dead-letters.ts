@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { hasCode, SynodError } from '../../../base/errors.ts'
+import { requireWhole } from '../../log/port/copy.ts'
 import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
 import { hashPartition } from '../../log/port/partitioner.ts'
 import type { ParkedRecord } from '../port/status.ts'
@@ -65,6 +66,8 @@ export class DeadLetters {
     const source = topics.byId(group.topicId)
     if (source === undefined || source.partitions.length < group.partitions.length)
       throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
+    // A restore that is resumed brings the parked records back, and they would be copied twice.
+    requireWhole(source)
     const parked = parkedRecords(group, BATCH_RECORDS)
     const moves = parked.map(async (record) => {
       const { partition, offset } = record

@@ -1,4 +1,5 @@
 import { SynodError } from '../../../base/errors.ts'
+import { requireWhole } from '../../log/port/copy.ts'
 import type { GroupMember, GroupRef, MemberCommit, MemberListener } from '../port/groups.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { PartitionPlacement } from '../../../base/topic.ts'
@@ -66,6 +67,7 @@ export class Members {
     listener: MemberListener,
     isResumed = false,
   ): Promise<GroupMember> {
+    requireWhole(ref.topic)
     const shards = this.#shards
     const shard = await shards.shardOf(ref)
     const admission = await this.#joinInstance(ref, member, isResumed)

@@ -46,11 +46,6 @@ export function defineCopyCalls(
       effect: () => 'idempotent',
       async run({ start, segments }, { group, timeoutMs }) {
         const partition = registry.leading(group, Partition)
-        if (!partition.isRestoring)
-          throw new SynodError(
-            'topic-not-restoring',
-            'The topic no longer has an origin, so it takes no copies.',
-          )
         if (disk.refusesWrites) throw diskFull()
         if (start > partition.logStart) {
           await store(partition, [encodeSegment(0, start, [])], timeoutMs)
@@ -72,6 +67,11 @@ async function store(partition: Partition, segments: readonly Segment[], timeout
   // A deposed leader must not report its old end.
   if ((segments[0]?.from ?? 0) > partition.logEnd) await replica.readBarrier()
   for (let triedAt = -1; ;) {
+    if (!partition.isRestoring)
+      throw new SynodError(
+        'topic-not-restoring',
+        'The restore of the topic has ended, so it takes no copies.',
+      )
     const end = partition.logEnd
     const missing = segmentsBetween(segments, end)
     if (missing.length === 0) return

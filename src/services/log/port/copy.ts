@@ -117,3 +117,13 @@ export function requireRestoring({ name, config }: Pick<Topic, 'name' | 'config'
   if (config.origin !== null) return
   throw new SynodError('topic-not-restoring', `Topic '${name}' has no origin, so it takes no copies.`)
 }
+
+/**
+ * For work that would go wrong on a part of a topic: a worker would begin before its group is back, and an erasure would miss the
+ * records that are yet to come. An origin can only be cleared, so even old metadata never lets such work begin early.
+ * Error: 'topic-restoring'.
+ */
+export function requireWhole({ name, config }: Pick<Topic, 'name' | 'config'>): void {
+  if (config.origin === null) return
+  throw new SynodError('topic-restoring', `Topic '${name}' is still being restored.`, { retryAfterMs: 1_000 })
+}

@@ -230,6 +230,11 @@ export function isMarker(transaction: TransactionRef): transaction is Marker {
   return 'isCommit' in transaction
 }
 
+export function isMarkerBatch(body: Uint8Array): boolean {
+  const transaction = transactionOf(body)
+  return transaction !== undefined && isMarker(transaction)
+}
+
 /** Reads only these fields. Throws `MalformedBatchError`. */
 export function transactionOf(body: Uint8Array): TransactionRef | Marker | undefined {
   if ((body[1]! & IN_TRANSACTION) === 0) return undefined

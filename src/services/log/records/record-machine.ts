@@ -103,6 +103,14 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     return this.#restoredBelow.value
   }
 
+  /**
+   * The fence of a restore: the first offset that is not a copy ends it permanently. A leader with old metadata, or a request that was
+   * delayed, could otherwise put restored records behind new ones.
+   */
+  get takesCopies(): boolean {
+    return this.#nextOffset === this.#restoredBelow.value
+  }
+
   get producerCount(): number {
     return this.#producers.size
   }
@@ -191,7 +199,8 @@ export class RecordMachine extends RowMachine<AppliedBatch> implements Duplicate
     const segment = offeredSegment(stored)
     if (segment === undefined) return CONTROL
     const { from, next, stamps } = segment
-    if (from !== this.#nextOffset) return { kind: 'offset-mismatch', highWatermark: this.#nextOffset }
+    if (from !== this.#nextOffset || !this.takesCopies)
+      return { kind: 'offset-mismatch', highWatermark: this.#nextOffset }
     const beforeMs = this.#lastAppendedAtMs
     const appendedAtMs = nextAppendTime(beforeMs, segment.lastMs ?? beforeMs)
     if (appendedAtMs < beforeMs) this.#stepBack(appendedAtMs)

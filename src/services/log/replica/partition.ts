@@ -24,7 +24,7 @@ import { outOfRange } from '../../../replication/errors.ts'
 import { OneAtATime } from '../../../base/time/one-at-a-time.ts'
 import { LateCheckpoints } from '../retention/late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
-import { encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
+import { isMarkerBatch, encodeMarker, recordCountOf, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
@@ -186,7 +186,7 @@ export class Partition implements HostedGroup, Participant {
   }
 
   get isRestoring(): boolean {
-    return this.#config.origin !== null
+    return this.#config.origin !== null && this.#machine.takesCopies
   }
 
   /** See `CopyBounds`. An erasure that finds only trimmed records raises it too. */
@@ -409,7 +409,8 @@ export class Partition implements HostedGroup, Participant {
   #stamp(body: Uint8Array): void {
     if (isCompactionStep(body)) return
     // A marker must not move the time past the records that a restore has yet to bring.
-    if (this.#config.origin !== null) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
+    // Any other batch comes from a broker that already knows of the end of the restore.
+    if (this.isRestoring && isMarkerBatch(body)) return setAppendedAt(body, this.#machine.lastAppendedAtMs)
     const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
       nextAppendTime(this.#stampedMs, nowMs),

@@ -201,3 +201,13 @@ test('restored keys accept their old secrets, and one request closes an open clu
   assert.match(log, new RegExp(`"restoreKeys","outcome":"done".*"${shop.id}","name":"shop".*"listKeyCopies"`))
   assert.ok(!log.includes(twin.hash) && !log.includes(twin.scram.sha256))
 })
+
+test('a worker and an erasure are asked to retry while a topic is being restored', async (t) => {
+  const { api, ports } = await openGateway(t)
+  await ports.topics.add('restored', 1, RESTORING)
+  await api.post('/v1/topics/restored/groups/mailer/fetch').expect(problem('topic-restoring'))
+  await api
+    .post('/v1/topics/restored/erase')
+    .send({ keys: ['ada'] })
+    .expect(problem('topic-restoring', { retryable: true }))
+})

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { GroupRef, Settlement } from '../../../../src/services/groups/port/groups.ts'
 import { TestCluster, textRecord } from '../../../support/cluster.ts'
+import { BY_OPERATOR } from '../../../support/operator.ts'
 import { Random } from '../../../support/random.ts'
-import { copyRecords, RESTORING, segment } from './copying.ts'
+import { contentOf, copyRecords, RESTORING, segment } from './copying.ts'
 
 const id = (offset: number) => ({ partition: 0, offset })
 
@@ -29,9 +30,11 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
     { topic: target, name: 'workers' },
   ]
   const { groups } = ports
+  /** As if the restore had ended. The tests restore the same group several times. */
+  const opened = (ref: GroupRef) => ({ ...ref, topic: { ...ref.topic, config: source.config } })
   const fetch = async (ref: GroupRef, limit: number) => {
     const fetched = await cluster.finish(
-      groups.fetch(ref, { mode: undefined, limit, bytesMax: 1e6, waitMs: 200, signal: undefined }),
+      groups.fetch(opened(ref), { mode: undefined, limit, bytesMax: 1e6, waitMs: 200, signal: undefined }),
     )
     return {
       /** As `offset#attempt`. */
@@ -44,7 +47,7 @@ async function withRecords(t: TestContext, keys: readonly string[]) {
   const parked = async (ref: GroupRef) =>
     await cluster.finish(groups.records(ref, { state: 'parked', after: undefined, limit: 10 }))
   const copy = () => cluster.finish(groups.copyOf(from).then((made) => groups.restore(to, made)))
-  return { cluster, ports, groups, from, to, fetch, parked, copy }
+  return { cluster, ports, groups, from, to, fetch, parked, copy, opened }
 }
 
 test('a restored queue has its leased, waiting and parked records, with their attempts', async (t) => {
@@ -98,16 +101,37 @@ test('an ordered group keeps its position, attempts, parked records, selection a
 })
 
 test('Kafka’s consumers find their offsets and metadata', async (t) => {
-  const { cluster, ports, from, to, copy } = await withRecords(t, 'abc'.split(''))
+  const { cluster, ports, from, to, copy, opened } = await withRecords(t, 'abc'.split(''))
   const offsets = [{ partition: 0, offset: 2, metadata: 'für Streams', leaderEpoch: -1 }]
   const topics = [{ topic: from.topic, offsets }]
   await cluster.finish(
     ports.kafkaGroups.commit({ name: from.name }, { member: '', generation: -1, topics, mayCreate: true }),
   )
   await copy()
-  const found = await cluster.finish(ports.kafkaGroups.offsets({ name: to.name }, [to.topic]))
+  const found = await cluster.finish(ports.kafkaGroups.offsets({ name: to.name }, [opened(to).topic]))
   assert.deepEqual('topics' in found && found.topics[0]!.offsets, offsets)
   assert.equal((await cluster.finish(ports.groups.copyOf(to))).createdByKafka, true)
+})
+
+test('workers and dead letters wait until the topic is whole', async (t) => {
+  const { cluster, ports, groups, from, to, fetch } = await withRecords(t, ['a', 'b'])
+  const dead = await cluster.topic('dead')
+  const spec = { mode: 'queue', config: {}, starts: [] } as const
+  await cluster.finish(groups.create(from, spec))
+  await (await fetch(from, 1)).settle({ failed: [{ ...id(0), park: true }] })
+  await cluster.refused(groups.create(to, spec), 'topic-restoring')
+  const copy = await cluster.finish(groups.copyOf(from))
+  await cluster.finish(groups.restore(to, { ...copy, config: { deadLetterTopic: 'dead' } }))
+  const request = { mode: undefined, limit: 1, bytesMax: 1e6, waitMs: 0, signal: undefined }
+  await cluster.refused(groups.fetch(to, request), 'topic-restoring')
+  await cluster.refused(groups.join(to, 'ada', {} as never), 'topic-restoring')
+  await cluster.pass(2_000)
+  assert.deepEqual((await cluster.finish(contentOf(ports, dead))).offsets, [])
+
+  const change = { config: { origin: null }, partitions: undefined }
+  await cluster.finish(ports.topics.alter(to.topic.name, change, undefined, BY_OPERATOR))
+  await cluster.pass(5_000)
+  assert.deepEqual((await cluster.finish(contentOf(ports, dead))).offsets, [0])
 })
 
 test('a group that is ahead of a shorter restore continues at its end', async (t) => {

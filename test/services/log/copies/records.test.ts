@@ -2,11 +2,13 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
+import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { offsetsAt } from '../../../../src/services/insight/time-search.ts'
 import { COPY_OFFSET_MAX, type CopyInput } from '../../../../src/services/log/port/copy.ts'
 import { keyHash } from '../../../../src/services/log/port/key-hash.ts'
 import type { AppendRequest, LogPosition } from '../../../../src/services/log/port/log.ts'
 import type { RecordDraft } from '../../../../src/services/log/port/record.ts'
+import { encodeStep } from '../../../../src/services/log/records/compaction-steps.ts'
 import { partitionOn } from '../../../replication/with-topic.ts'
 import { readAll, TestCluster, textRecord } from '../../../support/cluster.ts'
 import { BY_OPERATOR } from '../../../support/operator.ts'
@@ -187,6 +189,22 @@ test('producers and compaction wait until the origin is cleared', async (t) => {
     ports.topics.alter(topic.name, { config: RESTORING, partitions: undefined }, undefined, BY_OPERATOR),
     'invalid-config',
   )
+})
+
+test('the log takes no copy behind a new record, even if its leader has not heard that the restore has ended', async (t) => {
+  const { cluster, topic, restore, send, content } = await withTarget(t)
+  await restore(segment(0, 2, [0, 1]))
+  // Only the producer's broker knows that the origin was cleared.
+  const receipt = await write(cluster, { ...topic, config: { ...topic.config, origin: null } }, [{}])
+  assert.ok(receipt.appendedAtMs > EARLIER_MS + 60_000, 'The new record has the time of the restored ones.')
+  await cluster.refused(send(segment(2, 5, [2, 3, 4])), 'topic-not-restoring')
+  await cluster.refused(send([], { start: 3 }), 'topic-not-restoring')
+  // The leader may have proposed a copy before it applied the record.
+  const body = encodeStep({ kind: 'restore', segment: segment(3, 5, [3, 4]) })
+  const { replica } = partitionOn(cluster, cluster.leaderOf(topic), topic)
+  await cluster.finish(replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body, timeoutMs: 1_000 }))
+  await cluster.pass(1_000)
+  assert.deepEqual((await content()).offsets, [0, 1, 2])
 })
 
 test('retention waits until the origin is cleared, and then goes by the times of the source', async (t) => {

@@ -26,7 +26,7 @@ import { INVALID_BODY, json, jsonResponse } from '../../api/responses.ts'
 import { bounded, listSchema, selectionSchema } from '../../api/schemas.ts'
 import { reserveUntilSent } from '../../server/response.ts'
 import {
-  checkedGroupConfig,
+  allowedGroupConfig,
   groupConfigChangeSchema,
   groupInfoJson,
   groupInfoSchema,
@@ -142,7 +142,7 @@ export const GROUP_COPY_ENDPOINTS: readonly Endpoint[] = [
         // The position and the lag of the group would show which records match.
         if (selection !== undefined) authorize(c.env.principal, 'read', { topic: ref.topic.name })
         await authorizeOutflow(c.env, ref)
-        const config = await checkedGroupConfig(c.env, ref.topic, settings.config)
+        const config = allowedGroupConfig(c.env, ref.topic, settings.config)
         c.env.meter.payPartitions(positions.length)
         const copy = { mode, selection, config, paused, positions, createdByKafka, progress }
         return c.json(groupInfoJson(ref.topic, await c.env.ports.groups.restore(ref, copy)), 200)

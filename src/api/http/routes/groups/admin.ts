@@ -302,12 +302,9 @@ export async function checkedGroupConfig(
   config: ChangeOf<GroupConfig> = {},
 ): Promise<Partial<GroupConfig>> {
   const field = 'deadLetterTopic'
-  const name = config[field]
+  const change = allowedGroupConfig(context, topic, config)
+  const name = change[field]
   if (typeof name === 'string') {
-    rejectInternalTopic(name)
-    // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
-    authorize(context.principal, 'read', { topic: topic.name })
-    authorize(context.principal, 'produce', { topic: name })
     const target = await context.ports.topics.find(name)
     if (target === undefined) {
       const { hint = '' } = topicNotFound(context, name)
@@ -319,6 +316,22 @@ export async function checkedGroupConfig(
         detail: `${field} is '${name}', which is compacted. One dead letter would replace another of its key.`,
         hint: 'Choose a topic whose cleanup is delete.',
       })
+  }
+  return change
+}
+
+/** Like `checkedGroupConfig`, but the dead-letter topic may be missing or compacted, as it can become for any existing group. */
+export function allowedGroupConfig(
+  { principal }: RequestContext,
+  topic: Topic,
+  config: ChangeOf<GroupConfig> = {},
+): Partial<GroupConfig> {
+  const name = config.deadLetterTopic
+  if (typeof name === 'string') {
+    rejectInternalTopic(name)
+    // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
+    authorize(principal, 'read', { topic: topic.name })
+    authorize(principal, 'produce', { topic: name })
   }
   return configChange(config)
 }
