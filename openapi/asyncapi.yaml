@@ -561,6 +561,9 @@ components:
           maximum: 9007199254740991
           description: The new lease, if it was extended.
           format: int64
+        paused:
+          type: boolean
+          description: "Queue mode, after `extend`: the group is paused, so release the records that you have not begun."
       required:
         - type
         - id

@@ -1447,6 +1447,9 @@ components:
           maximum: 9007199254740991
           description: The new lease, if it was extended.
           format: int64
+        paused:
+          type: boolean
+          description: "Queue mode, after `extend`: the group is paused, so release the records that you have not begun."
       required:
         - type
         - id
@@ -4456,6 +4459,7 @@ components:
             - parked
             - retrying
             - paused
+            - pace-unknown
             - limited
             - behind
             - catching-up

@@ -483,7 +483,7 @@ export const ERRORS = {
     title: 'The worker no longer holds the records',
     cause:
       'A transaction tried to acknowledge records whose lease has ended, or that are already finished. It has stored nothing.',
-    hint: 'Drop the outputs, and go on with the next delivery. The group delivers unfinished records again.',
+    hint: 'Drop the outputs, and go on without acknowledging these records. The group delivers unfinished records again.',
   }),
   'invalid-delivery': permanent({
     title: 'The delivery is not valid',

@@ -519,6 +519,7 @@ const (
 	GroupVerdictStateLimited       GroupVerdictState = "limited"
 	GroupVerdictStateLongRunning   GroupVerdictState = "long-running"
 	GroupVerdictStateNoWorkers     GroupVerdictState = "no-workers"
+	GroupVerdictStatePaceUnknown   GroupVerdictState = "pace-unknown"
 	GroupVerdictStateParked        GroupVerdictState = "parked"
 	GroupVerdictStatePaused        GroupVerdictState = "paused"
 	GroupVerdictStateRetrying      GroupVerdictState = "retrying"
@@ -547,6 +548,8 @@ func (e GroupVerdictState) Valid() bool {
 	case GroupVerdictStateLongRunning:
 		return true
 	case GroupVerdictStateNoWorkers:
+		return true
+	case GroupVerdictStatePaceUnknown:
 		return true
 	case GroupVerdictStateParked:
 		return true

@@ -9,7 +9,6 @@ import type { UsageTable } from '../access/limits/usage.ts'
 import { whyStopped, type Owners } from '../access/owner.ts'
 import type { ConsumerGroups, Fetched, GroupRef, LeasedRecord } from '../groups/port/groups.ts'
 import { webhookGroup } from '../groups/port/name.ts'
-import { GROUP_SETTINGS } from '../groups/port/settings.ts'
 import type { RecordId } from '../groups/port/status.ts'
 import { webhookKey, type Webhook } from '../metadata/port/webhook.ts'
 import { RenewedLease } from './lease.ts'
@@ -192,7 +191,7 @@ export class WebhookWorker {
       else {
         const event = eventOf(this.topic, leased)
         this.#runningCount++
-        const request = this.#deliver(lease, { ...id, attempt: leased.attempt }, event, timeoutMs)
+        const request = this.#deliver(lease, id, event, timeoutMs)
         work.push(request.finally(this.#ending(giveBack)))
       }
     }
@@ -214,12 +213,7 @@ export class WebhookWorker {
     }
   }
 
-  async #deliver(
-    lease: RenewedLease,
-    { attempt, ...id }: RecordId & Pick<LeasedRecord, 'attempt'>,
-    event: WebhookEvent,
-    timeoutMs: number,
-  ) {
+  async #deliver(lease: RenewedLease, id: RecordId, event: WebhookEvent, timeoutMs: number) {
     this.#meter().pay('readBytesPerSecond', event.body.length)
     const { clock, send } = this.#host
     const startMs = clock.nowMs()
@@ -228,11 +222,10 @@ export class WebhookWorker {
     // A request that the broker has cancelled says nothing about the receiver.
     if (outcome.status !== undefined || !lease.signal.aborted) {
       this.#count(outcome)
-      const { status, failure: reason, retryAfterMs } = outcome
-      // A receiver that always asks for one second would otherwise use up all attempts in a short outage.
-      const delayMs = retryAfterMs && Math.max(retryAfterMs, defaultBackoffMs(attempt))
+      // Retry-After only lengthens the backoff. A receiver that always asks for one second would use up all attempts in a short outage.
+      const { status, failure: reason, retryAfterMs: delayMsMin } = outcome
       if (status === 410) await this.#pauseGroup()
-      await lease.settle(reason === undefined ? { done: [id] } : { failed: [{ ...id, reason, delayMs }] })
+      await lease.settle(reason === undefined ? { done: [id] } : { failed: [{ ...id, reason, delayMsMin }] })
     }
   }
 
@@ -284,9 +277,4 @@ export class WebhookWorker {
     const rights = owners.rightsOf(owner)
     return ownerMeter(usage, owner, typeof rights === 'string' ? { grants: [], limits: {} } : rights)
   }
-}
-
-function defaultBackoffMs(attempt: number): number {
-  const { retryMs, retryMaxMs } = GROUP_SETTINGS
-  return Math.min(retryMaxMs.queueDefault, retryMs.default * 2 ** (attempt - 1))
 }

@@ -165,7 +165,7 @@ test('when requests fail', async (t) => {
     assert.deepEqual(receiver.bodies(), ['a', 'a'])
   })
 
-  await t.test('Retry-After replaces the backoff', async () => {
+  await t.test('Retry-After lengthens the backoff', async () => {
     const { produce, shows, group } = await hooked(
       { config: { retryMs: 0 } },
       (_, response) => void response.writeHead(429, { 'retry-after': '3000' }).end(),
@@ -180,16 +180,33 @@ test('when requests fail', async (t) => {
   })
 
   await t.test('a short Retry-After does not shorten the backoff', async () => {
-    const { produce, receiver } = await hooked(
-      {},
+    const { produce, shows, group } = await hooked(
+      { config: { retryMs: 3_000_000 } },
       (_, response) => void response.writeHead(503, { 'retry-after': '1' }).end(),
     )
     await produce({ text: 'a' })
-    const secondOf = async (count: number) =>
-      Number((await receiver.request(count)).headers['webhook-timestamp'])
-    const [first, fourth] = [await secondOf(1), await secondOf(4)]
-    assert.ok(fourth - first >= 6, 'It waits for 1, 2 and 4 s.')
+    await shows({ failure: 'Status 503.' })
+    const [{ nextAttemptAt }] = (await api.get(`${group}/records?state=waiting`).expect(200)).body.items
+    assert.ok(Date.parse(nextAttemptAt) > Date.now() + 2_000_000)
   })
+
+  await t.test(
+    'a webhook is failing until a request succeeds, even if it has given up on all records',
+    async () => {
+      const { produce, receiver, shows, path } = await hooked(
+        { config: { retryMs: 0, attemptsMax: 10 } },
+        () => 500,
+      )
+      const state = async () => (await api.get(path).expect(200)).body.verdict.state
+      await produce({ text: 'a' })
+      await shows({ parked: 1 })
+      assert.equal(await state(), 'failing')
+      receiver.respond = () => 200
+      await produce({ text: 'b' })
+      await shows({ lag: 0 })
+      assert.equal(await state(), 'parked')
+    },
+  )
 
   await t.test('a request ends at timeoutMs', async () => {
     const { produce, receiver, shows } = await hooked(

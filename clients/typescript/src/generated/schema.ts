@@ -2562,6 +2562,8 @@ export interface components {
              * @description The new lease, if it was extended.
              */
             leaseMs?: number;
+            /** @description Queue mode, after `extend`: the group is paused, so release the records that you have not begun. */
+            paused?: boolean;
         };
         /** @description The member now also owns these partitions. With an unchanged fence, this cancels `revoking`. */
         AssignedFrame: {
@@ -4523,7 +4525,7 @@ export interface components {
              * @description The manual explains each state. Later versions may add others.
              * @enum {string}
              */
-            state: "unknown" | "stuck" | "blocked" | "failing" | "stalled" | "no-workers" | "falling-behind" | "long-running" | "parked" | "retrying" | "paused" | "limited" | "behind" | "catching-up" | "working" | "up-to-date";
+            state: "unknown" | "stuck" | "blocked" | "failing" | "stalled" | "no-workers" | "falling-behind" | "long-running" | "parked" | "retrying" | "paused" | "pace-unknown" | "limited" | "behind" | "catching-up" | "working" | "up-to-date";
             /**
              * @description Whether someone should look, or must act.
              * @enum {string}

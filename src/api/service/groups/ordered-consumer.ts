@@ -42,6 +42,8 @@ interface OwnedPartition extends AssignedPosition {
   readonly gaps: UnackedGaps
   /** A commit that only passes a gap is on its way. */
   isPassing: boolean
+  /** Only the pause of the group is revoking the partition, so the end of the pause cancels that. */
+  isRevokedByPause: boolean
 }
 
 /** A member of an ordered group: tracks its partitions, and turns the client's acks into commits. */
@@ -172,6 +174,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
         trimmed: undefined,
         gaps: new UnackedGaps(),
         isPassing: false,
+        isRevokedByPause: false,
       }
       this.#owned.set(partition, owned)
       if (nextOffset < isolateBelow) this.#suspects.add(owned)
@@ -185,6 +188,7 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     }))
     this.#worker.report({ type: 'assigned', partitions })
     this.#setState(assignments, 'reading')
+    if (this.#isPaused) this.#revokeForPause()
   }
 
   revoking(claims: readonly PartitionClaim[], inMs: number): void {
@@ -207,6 +211,9 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
     this.#isPaused = paused
     this.#updateReader()
     this.#worker.setTerms(terms)
+    if (paused) return this.#revokeForPause()
+    const resumed = [...this.#owned.values()].filter(({ isRevokedByPause }) => isRevokedByPause)
+    if (resumed.length > 0) this.assigned(resumed.map(({ assignment }) => assignment))
   }
 
   ended(error: Error): void {
@@ -224,8 +231,21 @@ export class OrderedConsumer implements ModeConsumer, MemberListener {
 
   #setState(claims: readonly PartitionClaim[], state: OwnedPartition['state']): void {
     const changed = this.#findAll(claims).filter((owned) => owned.state !== 'released')
-    for (const owned of changed) owned.state = state
+    for (const owned of changed) Object.assign(owned, { state, isRevokedByPause: false })
     if (changed.length > 0) this.#updateReader()
+  }
+
+  /** A client would go on with the records in its buffer. After `revoking`, it finishes the running ones and drops the rest. */
+  #revokeForPause(): void {
+    const busy = [...this.#owned.values()].filter(
+      (owned) => owned.state === 'reading' && unackedCount(owned) > 0,
+    )
+    if (busy.length === 0 || this.#worker.isAutoAck) return
+    this.revoking(
+      busy.map(({ assignment }) => assignment),
+      this.#worker.terms.leaseMs,
+    )
+    for (const owned of busy) owned.isRevokedByPause = true
   }
 
   #updateReader(): void {

@@ -182,7 +182,7 @@ export class QueueConsumer implements ModeConsumer {
     const isHeld = this.#held.remove(delivery, named)
     const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
     if (!isProgress) this.#worker.link.payWrite()
-    const { lost, leaseMs, terms } = await (isHeld && (settlement.released?.length ?? 0) === 0
+    const { lost, leaseMs, terms, paused } = await (isHeld && (settlement.released?.length ?? 0) === 0
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
@@ -190,7 +190,7 @@ export class QueueConsumer implements ModeConsumer {
     if (terms !== undefined) this.#worker.setTerms(terms)
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#timers.nowMs() + leaseMs
-    return { lost, leaseMs }
+    return { lost, leaseMs, paused }
   }
 
   /** Concurrent calls share their requests, because one small frame can cause thousands of them. */
@@ -213,6 +213,7 @@ async function combined(pending: readonly Promise<Acked>[]): Promise<Acked> {
   return {
     lost: results.flatMap(({ lost }) => lost),
     leaseMs: leases.length === 0 ? undefined : Math.min(...leases),
+    paused: results.some(({ paused }) => paused) || undefined,
   }
 }
 

@@ -87,6 +87,8 @@ export interface WorkerAck {
 export interface Acked {
   readonly lost: readonly RecordId[]
   readonly leaseMs?: number | undefined
+  /** Queue mode: set for an extension while the group is paused. */
+  readonly paused?: true | undefined
 }
 
 /**

@@ -50,13 +50,14 @@ export class Fetches {
   /** `leaseMs` counts from the arrival of the call. */
   async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
     const at = this.#leadership.time.atMs()
-    const { config } = await this.#reach(key, [command])
+    const group = await this.#reach(key, [command])
     const { settled, lost, expiresAt } = await this.#leadership.submit(command)
     return {
       settled,
       lost,
       leaseMs: expiresAt && expiresAt - at,
-      ...(command.extend === true && { terms: termsOf(config) }),
+      ...(command.extend === true && { terms: termsOf(group.config) }),
+      ...(command.extend === true && group.paused && { paused: true }),
     }
   }
 

@@ -1,7 +1,7 @@
 import { ignoreExpected } from '../../../base/errors.ts'
 import type { Compaction } from '../consumed/topic-ranges.ts'
 import type { LogRange } from '../machine/commands.ts'
-import { positionIn } from '../machine/policy.ts'
+import { isWithMember, positionIn } from '../machine/policy.ts'
 import { lowerBound } from '../machine/runs.ts'
 import type { ConsumerGroup, GroupPartition } from '../machine/state.ts'
 import type { RecordsAhead } from '../machine/views.ts'
@@ -193,9 +193,13 @@ export class Lookahead {
   /** Stores the progress, so that a successor need not read the gap again, and a trim does not count it as lost. */
   #skipToFirst(group: ConsumerGroup, log: LogRange, window: Window): Promise<unknown> | undefined {
     const leadership = this.#leadership
-    const { next, seekTo, fence } = group.partitions[log.partition]!
+    const partition = group.partitions[log.partition]!
+    const { next, seekTo, fence } = partition
     const first = window.offsets[0] ?? window.to
-    const isHeld = seekTo !== undefined || leadership.machine.delivery(group, fence) !== undefined
+    const isHeld =
+      seekTo !== undefined ||
+      isWithMember(partition) ||
+      leadership.machine.delivery(group, fence) !== undefined
     if (isHeld || next < window.from || next >= first) return undefined
     return (window.skipping ??= leadership
       .submit({ kind: 'skip', group: group.id, gaps: [[log.partition, next, first - next]] })

@@ -53,7 +53,13 @@ const member = text(GROUP_LIMITS.memberBytes)
 const RECORD = { partition: natural, offset: natural }
 const POSITION = { partition: natural, nextOffset: natural }
 const CLAIM = { partition: natural, fence: natural }
-const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag, mayDismiss: flag }
+const FAILURE = {
+  delayMs: duration,
+  delayMsMin: duration,
+  reason: optional(text(Infinity)),
+  park: flag,
+  mayDismiss: flag,
+}
 const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
 
 const transaction = object({ producerId: natural, serial: natural })

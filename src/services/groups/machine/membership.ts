@@ -95,10 +95,12 @@ export class GroupMembership {
     }
     for (const failure of failed) {
       const partition = claimed(failure)
-      if (partition === undefined || failure.offset < partition.next) continue
+      if (partition === undefined) continue
       partitions.commit(partition, failure.offset)
-      partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
-      // A repetition then has a stale fence, so the failure counts once.
+      // A transaction whose response was lost may have finished the record.
+      if (failure.offset === partition.next)
+        partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
+      // The member waits for a new fence in either case. A repetition then has a stale one, so the failure counts once.
       partitions.raiseFence(partition, 'failed')
     }
     for (const partition of released) if (partition !== undefined) partitions.free(partition)

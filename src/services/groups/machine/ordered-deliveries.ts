@@ -2,15 +2,7 @@ import { GROUP_LIMITS } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
 import type { LeaseCommand, LogRange, RecordRun, Results, SettleCommand } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
-import {
-  available,
-  countOutcome,
-  expiryOf,
-  inTurn,
-  needsIsolation,
-  unavailable,
-  unreadCount,
-} from './policy.ts'
+import { available, expiryOf, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
 import { recordsInRuns, toRuns, verdictsOf, type RecordOutcome, type RecordVerdict } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
@@ -138,7 +130,7 @@ export class OrderedDeliveries {
       this.#partitions.raiseFence(partition, 'failed')
       return false
     }
-    if (offset !== partition.next) countOutcome(partition.group, outcome)
+    if (offset !== partition.next) this.#state.countOutcome(partition.group, outcome.as)
     else this.#partitions.fail(partition, outcome)
     return true
   }

@@ -1,11 +1,12 @@
 import { UNTRIED } from './open-records.ts'
 import {
   backoffMs,
-  countOutcome,
   EXPIRED,
   expiryDelayMs,
   isExhausted,
+  isWithMember,
   needsIsolation,
+  retryDelayMs,
   storedReason,
 } from './policy.ts'
 import type { RecordOutcome } from './runs.ts'
@@ -85,7 +86,7 @@ export class OrderedPartitions {
   /** Acknowledges everything below `next`. */
   commit(partition: GroupPartition, next: number): void {
     if (next <= partition.next) return
-    partition.group.counters.done += next - partition.next
+    this.#state.countOutcome(partition.group, 'done', next - partition.next)
     this.#moveTo(partition, next)
   }
 
@@ -95,7 +96,7 @@ export class OrderedPartitions {
     const { group, index, next } = partition
     const attempts = partition.attempts + 1
     const reason = storedReason(outcome)
-    countOutcome(group, outcome)
+    state.countOutcome(group, outcome.as)
     if (next < partition.start) return this.skipTo(partition, partition.start)
     if (outcome.as === 'released') return this.#holdBack(partition, outcome.delayMs ?? 0)
     // An open transaction may still finish the record.
@@ -113,7 +114,7 @@ export class OrderedPartitions {
     else
       this.#holdBack(
         partition,
-        outcome.delayMs ?? (attempts === 1 ? 0 : backoffMs(group.config, attempts - 1, id)),
+        retryDelayMs(outcome, attempts === 1 ? 0 : backoffMs(group.config, attempts - 1, id)),
       )
   }
 
@@ -165,15 +166,15 @@ export class OrderedPartitions {
   store(partition: GroupPartition, offset: number, isByOwner: boolean): void {
     const { next, isUnset } = partition
     if (!isByOwner && (offset < next || !this.isUnheld(partition))) this.#restartAt(partition, offset)
-    else if (offset >= next && !isUnset) partition.group.counters.done += offset - next
+    else if (offset > next && !isUnset) this.#state.countOutcome(partition.group, 'done', offset - next)
     this.#moveTo(partition, offset)
     // The next look at the log then counts the trimmed records as lost.
     partition.start = Math.min(partition.start, offset)
   }
 
-  /** Moves the position to the end of a gap, unless a delivery holds the record that was there. */
+  /** Moves the position to the end of a gap, unless a worker may hold the record that was there and still finish it. */
   skipGap(partition: GroupPartition, end: number): void {
-    if (!this.#state.deliveries.has(partition.fence)) this.passGap(partition, end)
+    if (!this.#state.deliveries.has(partition.fence) && !isWithMember(partition)) this.passGap(partition, end)
   }
 
   /** The attempts and the delay of a record that has vanished do not pass to the next one. */

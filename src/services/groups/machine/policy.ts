@@ -3,7 +3,7 @@ import { GROUP_LIMITS, type GroupConfig } from '../port/settings.ts'
 import type { RecordId } from '../port/status.ts'
 import type { LogRange, WhyEmpty } from './commands.ts'
 import { lowerBound, type RecordOutcome } from './runs.ts'
-import type { Delivery, ConsumerGroup } from './state.ts'
+import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
 import type { Availability } from './views.ts'
 
 const EXPIRIES_BEFORE_ISOLATION = 2
@@ -72,8 +72,17 @@ export function storedReason({ reason }: RecordOutcome): string | undefined {
   return bytes.toString('utf8', 0, end)
 }
 
-export function countOutcome({ counters }: ConsumerGroup, { as }: RecordOutcome): void {
-  counters[as === 'abandoned' ? 'silent' : as]++
+/**
+ * Whether a member may be working on the records at the position. Its broker moves the position over gaps itself. Kafka's
+ * consumers do not, and they commit positions instead of records.
+ */
+export function isWithMember({ group, owner, retryAt }: GroupPartition): boolean {
+  return owner !== undefined && retryAt === undefined && group.members.get(owner)?.kafka === undefined
+}
+
+/** The delay after a failure. `backoff` is what the group's settings demand. */
+export function retryDelayMs({ delayMs, delayMsMin = 0 }: RecordOutcome, backoff: number): number {
+  return Math.max(delayMs ?? backoff, delayMsMin)
 }
 
 /** Round robin, from the partition whose turn it is. */

@@ -2,7 +2,7 @@ import type { RecordId } from '../port/status.ts'
 import type { Results, SettleCommand } from './commands.ts'
 import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
-import { backoffMs, countOutcome, expiryDelayMs, expiryOf, isExhausted, storedReason } from './policy.ts'
+import { backoffMs, expiryDelayMs, expiryOf, isExhausted, retryDelayMs, storedReason } from './policy.ts'
 import { isInRuns, recordsInRuns, toRuns, verdictsOf, type RecordOutcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, ConsumerGroup, GroupPartition } from './state.ts'
@@ -74,7 +74,7 @@ export class QueueRecords {
     if (record.delivery !== delivery) return false
     if (record.isReturned) return outcome.as !== 'done'
     if (outcome.as === 'done') {
-      countOutcome(group, outcome)
+      this.#state.countOutcome(group, 'done')
       this.#state.setRecord(partition, offset, undefined)
       return true
     }
@@ -150,7 +150,7 @@ export class QueueRecords {
     const { group } = partition
     const set = (change: Partial<OpenRecord>): void =>
       state.setRecord(partition, offset, { ...record, ...change })
-    countOutcome(group, outcome)
+    state.countOutcome(group, outcome.as)
     if (offset < partition.start) {
       state.setRecord(partition, offset, undefined)
       return state.countLost(group, 1)
@@ -175,7 +175,7 @@ export class QueueRecords {
     const delayMs =
       outcome.as === 'abandoned'
         ? expiryDelayMs(group.config, past.expiries, id)
-        : (outcome.delayMs ?? backoffMs(group.config, record.attempts, id))
+        : retryDelayMs(outcome, backoffMs(group.config, record.attempts, id))
     set({ ...past, state: 'waiting', time: state.now + delayMs })
   }
 

@@ -69,12 +69,12 @@ export function verdictsOf(command: SettleCommand): { verdicts: RecordVerdict[];
       verdicts.push({ id: { partition, offset }, outcome: rest, isNamed: false })
   const foreign: RecordId[] = []
   const name = (
-    { partition, offset, delayMs, reason, park, mayDismiss }: RecordId & Failure,
+    { partition, offset, delayMs, delayMsMin, reason, park, mayDismiss }: RecordId & Failure,
     as: RecordOutcome['as'],
   ): void => {
     const index = indexIn(runs, partition, offset)
     if (index === undefined) return void foreign.push({ partition, offset })
-    verdicts[index]!.outcome = { as, delayMs, reason, park, mayDismiss }
+    verdicts[index]!.outcome = { as, delayMs, delayMsMin, reason, park, mayDismiss }
     verdicts[index]!.isNamed = true
   }
   for (const record of recordsInRuns(ack)) name(record, 'done')

@@ -4,6 +4,7 @@ import type { RecordRun } from './commands.ts'
 import { KafkaState } from './kafka/state.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
 import { leaseEndAt } from './policy.ts'
+import type { RecordOutcome } from './runs.ts'
 import {
   newPartition,
   type Backlog,
@@ -269,8 +270,18 @@ export class ShardState {
     this.save(group)
   }
 
+  /** Counts attempts that have ended. The group's row changes only at a failure, and at the first success after trouble. */
+  countOutcome(group: ConsumerGroup, as: RecordOutcome['as'], count = 1): void {
+    group.counters[as === 'abandoned' ? 'silent' : as] += count
+    if (as === 'failed') group.failedInARow += count
+    else if (as !== 'done' || (group.failedInARow === 0 && !group.isLosing)) return
+    else Object.assign(group, { failedInARow: 0, isLosing: false })
+    this.save(group)
+  }
+
   countLost(group: ConsumerGroup, count: number): void {
     group.lost += count
+    group.isLosing = true
     this.save(group)
   }
 

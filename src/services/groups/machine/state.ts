@@ -37,6 +37,10 @@ export interface ConsumerGroup {
   isNewFirst: boolean
   /** With `ratePerSecond`: when the next attempt may begin. */
   rateAt: number
+  /** The failures since the last success. Expiries are left out, because they are no sign of a worker. */
+  failedInARow: number
+  /** Retention has deleted unfinished records since the last success. */
+  isLosing: boolean
 
   // The remaining fields are not part of the group's row.
   partitions: readonly GroupPartition[]
@@ -154,6 +158,8 @@ export interface Delivery {
   wasRepeated?: true | undefined
   /** The records that an operator took away. The worker still counts them as its own. */
   taken?: readonly RecordRun[] | undefined
+  /** The records that the worker gave back while a transaction held them. An abort releases them. */
+  givenBack?: readonly RecordRun[] | undefined
 }
 
 /** Each has a row of its own. */
@@ -184,6 +190,8 @@ export function newGroup(
     longLeaseEndsAt: 0,
     isNewFirst: false,
     rateAt: 0,
+    failedInARow: 0,
+    isLosing: false,
     partitions: [],
     members: new Map(),
     deliveries: new Map(),

@@ -197,6 +197,8 @@ export interface LeasedRecord {
 export interface Failure {
   /** The time until the next attempt. Default: the group's backoff. */
   readonly delayMs?: number | undefined
+  /** Lengthens a shorter delay or backoff to this time. */
+  readonly delayMsMin?: number | undefined
   readonly reason?: string | undefined
   /** Another attempt cannot help, so the record is parked at once. */
   readonly park?: boolean | undefined
@@ -231,6 +233,8 @@ export interface Settled {
   readonly leaseMs: number | undefined
   /** The group's settings, if an extension was requested. */
   readonly terms?: LeaseTerms | undefined
+  /** Set if an extension was requested, and the group is paused. */
+  readonly paused?: true | undefined
 }
 
 /** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */

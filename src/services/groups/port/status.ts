@@ -42,6 +42,7 @@ export const GROUP_STATES = {
   parked: { level: 'warning', title: 'Parked records' },
   retrying: { level: 'warning', title: 'Retrying' },
   paused: { level: 'warning', title: 'Paused' },
+  'pace-unknown': { level: 'warning', title: 'Pace unknown' },
   limited: { level: 'ok', title: 'At its limit' },
   behind: { level: 'ok', title: 'Behind' },
   'catching-up': { level: 'ok', title: 'Catching up' },

@@ -206,8 +206,8 @@ export class OrderedScenario {
         group.state.config,
         group.shard.at,
       )
-      naive.fence = undefined
     }
+    if (isFailure) naive.fence = undefined
     if (isRelease) naive.free()
   }
 

@@ -279,3 +279,44 @@ test('each input is acknowledged by exactly one committed transaction, whatever 
     assert.deepEqual(copyAtRandom(random, group).sort(), all.toSorted(), `seed ${seed}`)
   }
 })
+
+for (const mode of GROUP_MODES) {
+  test(`${mode}: records that a worker gives back while they are staged come again right after an abort`, () => {
+    for (const isCommit of [true, false]) {
+      const group = new TestGroup(mode, [2])
+      const lease = group.lease()
+      stage(group, A, lease)
+      group.settle(lease, { release: lease.runs })
+      mark(group, A, isCommit)
+      group.logs[0]!.end = 3
+      const again = group.lease()
+      assert.equal(text(again), isCommit ? '0@2' : '0@0 0@1 0@2')
+      assert.deepEqual(new Set(again.attempts), new Set([1]))
+    }
+  })
+}
+
+/** An ordered group with three records, and a member that owns them. */
+function withMember() {
+  const group = new TestGroup('ordered', [3])
+  group.send({ kind: 'join', member: 'm', instance: 'i' })
+  return { group, partition: group.state.partitions[0]! }
+}
+
+test('a member acknowledges a batch once, although its first record has vanished', () => {
+  const { group, partition } = withMember()
+  group.send({ kind: 'skip', gaps: [[0, 0, 1]] })
+  assert.equal(stage(group, A, partition.fence, [[0, 0, 3]]), undefined)
+  mark(group, A, true)
+  assert.equal(partition.next, 3)
+  assert.equal(stage(group, B, partition.fence, [[0, 0, 3]]), 'delivery-lost')
+})
+
+test('a member that gives back a record which its transaction has finished gets a new fence, and loses no attempt', () => {
+  const { group, partition } = withMember()
+  const { fence } = partition
+  stage(group, A, fence, [[0, 0, 2]])
+  mark(group, A, true)
+  group.send({ kind: 'commit', member: 'm', failed: [{ partition: 0, offset: 0, fence }] })
+  assert.deepEqual([partition.fence > fence, partition.next, partition.attempts], [true, 2, 0])
+})

@@ -155,6 +155,12 @@ const acked = z
       .array(recordIdSchema)
       .describe('Records that the client no longer held, or whose lease could not be extended.'),
     leaseMs: count('The new lease, if it was extended.').optional(),
+    paused: z
+      .boolean()
+      .optional()
+      .describe(
+        'Queue mode, after `extend`: the group is paused, so release the records that you have not begun.',
+      ),
   })
   .openapi('AckedFrame', { description: 'The ack is durable on a majority.' })
 

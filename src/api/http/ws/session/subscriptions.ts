@@ -244,7 +244,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
     let claim: Claim | undefined
     try {
       claim = this.#link.caller.account.take('bodies', frameBytes + ACK_OVERHEAD_BYTES)
-      const { lost, leaseMs } = await this.ack(ack)
+      const { lost, leaseMs, paused } = await this.ack(ack)
       if (frame.type === 'ack' && frame.id !== undefined)
         this.#link.send({
           type: 'acked',
@@ -252,6 +252,7 @@ export class GroupInSession extends GroupSubscription implements SessionSubscrip
           sid,
           lost: [...new Set(lost.map(recordIdText))],
           leaseMs,
+          paused,
         })
     } catch (error) {
       // If the ack named a failed record, the client's next position would skip it.

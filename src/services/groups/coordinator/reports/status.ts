@@ -128,6 +128,8 @@ export async function measure(
     config: group.config,
     hasSelection: group.selection !== undefined,
     lost: group.lost,
+    isLosing: group.isLosing,
+    failedInARow: group.failedInARow,
     deadLetterObstacle:
       deadLetterTopic === null
         ? undefined
@@ -145,7 +147,7 @@ export async function measure(
 /** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */
 function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   const moment = momentOf(leadership, group)
-  const counts = { leased: 0, waiting: 0, retrying: 0, delayed: 0, heldByKey: 0 }
+  const counts = { leased: 0, waiting: 0, retrying: 0, rerunning: 0, delayed: 0, heldByKey: 0 }
   for (const partition of group.partitions) counts.heldByKey += heldByKey(partition)
   const stuck = { leased: [] as UnfinishedRecord[], waiting: [] as UnfinishedRecord[] }
   let longestRunning: GroupSummary['longestRunning']
@@ -153,6 +155,7 @@ function surveyWork(leadership: ShardLeadership, group: ConsumerGroup) {
   const countLeased = (record: UnfinishedRecord) => {
     const { partition, offset, holder, attempts, leasedAtMs } = record
     counts.leased++
+    if (attempts > 1) counts.rerunning++
     if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.leased.push(record)
     const runningMs = leasedAtMs === undefined ? -1 : Math.max(0, Math.round(moment.wallMs - leasedAtMs))
     if (runningMs > (longestRunning?.runningMs ?? -1))

@@ -29,9 +29,15 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly undecidedPartitions?: number
   readonly partitionCount: number
   readonly lost: number
+  /** Retention has deleted unfinished records since the last success. */
+  readonly isLosing: boolean
+  /** The failures since the last success. Unlike `lately`, this survives slow retries and a change of the coordinator. */
+  readonly failedInARow: number
   readonly deadLetterObstacle: 'gone' | 'compacted' | undefined
   /** Waiting records that have failed. The others were postponed, or wait for their key. */
   readonly retrying: number
+  /** Running records that have had an attempt before. */
+  readonly rerunning: number
   /** Waiting records that are not due yet. */
   readonly delayed: number
   /** Records that wait for an earlier one with the same key. */
@@ -79,8 +85,9 @@ const RULES: readonly Rule[] = [
   ['stuck', ({ stuck }) => stuck.length > 0, (facts) => `${behind(facts)} ${stuckText(facts)}`],
   [
     'failing',
-    ({ lately, retrying }) => retrying > 0 && lately.done === 0 && lately.failed >= FAILURES_MIN,
-    ({ lately }) => `The last ${count(lately.failed, 'attempt')} have all failed.`,
+    isFailing,
+    (facts) =>
+      `The last ${count(facts.failedInARow, 'attempt')} have all failed.${facts.lag === 0 ? ' The next record will show whether that is over.' : ''}`,
   ],
   // A worker in the progress group of a redrive would make it skip dead letters.
   [
@@ -96,6 +103,8 @@ const RULES: readonly Rule[] = [
     (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
     (facts) => `${behind(facts)} ${absence(facts)}`,
   ],
+  // A group without workers has not caught up just because retention has deleted its backlog.
+  ['no-workers', (facts) => facts.isLosing && !hasWorkers(facts), absence],
   [
     'stalled',
     (facts) =>
@@ -124,9 +133,16 @@ const RULES: readonly Rule[] = [
   [
     'retrying',
     // A new webhook whose URL is wrong must not look fine, even for a moment.
-    ({ retrying, lagMs, name, lately }) =>
-      retrying > 0 && (lagMs === 0 || lagMs >= FRESH_MS || (isWebhookGroup(name) && lately.done === 0)),
-    (facts) => (isBehind(facts) ? behind(facts) : ''),
+    ({ retrying, rerunning, failedInARow, lagMs, name, lately }) =>
+      (retrying > 0 || (rerunning > 0 && failedInARow > 0)) &&
+      (lagMs === 0 || lagMs >= FRESH_MS || (isWebhookGroup(name) && lately.done === 0)),
+    (facts) => (isBehind(facts) ? behind(facts) : facts.retrying > 0 ? '' : workText(facts)),
+  ],
+  // Without rates, a group that is stalled or falling behind looks like one that is catching up.
+  [
+    'pace-unknown',
+    ({ rates, backlogMs = 0 }) => rates === undefined && backlogMs >= STALLED_MS,
+    (facts) => `${behind(facts)} Its pace is not known yet. If this lasts, check the logs of its workers.`,
   ],
   [
     'limited',
@@ -172,12 +188,26 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
     yield `Its dead-letter topic ${config.deadLetterTopic} is compacted and would lose dead letters, so failed records stay parked. Turn its compaction off, or change deadLetterTopic.`
   else if (config.deadLetterTopic !== null && state === 'up-to-date')
     yield `Records that it gives up on go to ${config.deadLetterTopic}.`
-  if ((state === 'behind' || state === 'catching-up') && isUnattended(facts) && !isWebhookGroup(facts.name))
+  if (
+    ['behind', 'catching-up', 'failing'].includes(state) &&
+    isUnattended(facts) &&
+    !isWebhookGroup(facts.name)
+  )
     yield 'No worker is asking for records at the moment.'
   if (facts.undecidedPartitions)
     yield `The lag omits ${count(facts.undecidedPartitions, 'partition')} in which no offset has been committed.`
   if (lost > 0)
     yield `Retention deleted ${count(lost, 'record')} before the group got to them.${facts.hasSelection ? ' Not all of them need have matched its selection.' : ''}`
+}
+
+/**
+ * Only a success ends this state while failed records are left. A webhook stays in it without them, because its receiver is
+ * still broken. So does a group that has moved several of them in a row to its dead-letter topic, where they are out of sight.
+ */
+function isFailing({ failedInARow, retrying, rerunning, name, config }: Facts): boolean {
+  if (failedInARow < FAILURES_MIN) return false
+  if (retrying + rerunning > 0 || isWebhookGroup(name)) return true
+  return config.deadLetterTopic !== null && failedInARow > (config.attemptsMax ?? 0)
 }
 
 /** An HTTP worker is invisible between two requests, so recent attempts also count. */

@@ -18,7 +18,7 @@ import type { KafkaOffsets } from '../kafka/offsets.ts'
 import type { OrderedDeliveries } from '../ordered-deliveries.ts'
 import type { OrderedPartitions } from '../ordered-partitions.ts'
 import type { QueueRecords } from '../queue-records.ts'
-import { isInRuns, recordsInRuns, toRuns } from '../runs.ts'
+import { isInRuns, recordsInRuns, toRuns, verdictsOf } from '../runs.ts'
 import type { ShardState } from '../shard-state.ts'
 import type { ConsumerGroup, Delivery, GroupPartition } from '../state.ts'
 
@@ -135,11 +135,26 @@ export class Staging {
     this.#transactions.mark({ ...transaction, isCommit })
   }
 
-  /** Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on. */
+  /**
+   * Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on yet. Its
+   * delivery remembers that, or the records would stay leased to nobody after an abort.
+   */
   withoutStaged(command: SettleCommand): SettleCommand {
     const staged = this.#state.staged.get(command.delivery)
     if (staged === undefined) return command
-    return { ...command, runs: toRuns(recordsInRuns(command.runs).filter(isNotIn(staged))) }
+    const isFree = isNotIn(staged)
+    const delivery = this.#state.deliveries.get(command.delivery)
+    if (delivery?.group.id === command.group) {
+      const isNew = isNotIn([delivery.givenBack ?? []])
+      const givenBack = verdictsOf(command).verdicts.flatMap(({ id, outcome }) =>
+        outcome !== undefined && outcome.as !== 'done' && !isFree(id) && isNew(id) ? [id] : [],
+      )
+      if (givenBack.length > 0) {
+        delivery.givenBack = [...(delivery.givenBack ?? []), ...toRuns(givenBack)]
+        this.#state.save(delivery)
+      }
+    }
+    return { ...command, runs: toRuns(recordsInRuns(command.runs).filter(isFree)) }
   }
 
   #refusal(transaction: TransactionRef): ShardRefusal | undefined {
@@ -242,9 +257,24 @@ export class Staging {
     if (group.mode === 'ordered') this.#finishOrdered(partitionOf(group, ack), ack, isCommit)
     else if (isCommit)
       this.#modes.queue.settle(group, { kind: 'settle', group: group.id, delivery: holder, runs, ack: runs })
-    // The lease can expire again, perhaps at once.
     const delivery = state.deliveries.get(holder)
-    if (delivery !== undefined) state.save(delivery)
+    if (delivery === undefined) return
+    // The lease can expire again, perhaps at once.
+    state.save(delivery)
+    if (!isCommit) this.#releaseGivenBack(delivery, runs)
+  }
+
+  #releaseGivenBack({ group, id, givenBack }: Delivery, staged: readonly RecordRun[]): void {
+    const isKept = isNotIn([givenBack ?? []])
+    const runs = toRuns(recordsInRuns(staged).filter((record) => !isKept(record)))
+    if (runs.length > 0)
+      this.#modes[group.mode].settle(group, {
+        kind: 'settle',
+        group: group.id,
+        delivery: id,
+        runs,
+        release: runs,
+      })
   }
 
   /** The partition may have lost its holder since. Only a seek comes after the transaction, and wins. */

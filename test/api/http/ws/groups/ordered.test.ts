@@ -155,16 +155,18 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual([lag, pluck(members, 'partitions')], [0, [[0]]])
   })
 
-  test('a paused group sends nothing and takes acks; a new lease is reported', async (t) => {
+  test('a pause revokes a busy partition until the resume, and takes acks; a new lease is reported', async (t) => {
     const scene = await open(t, { records: 1 })
     const client = await scene.join()
     await client.received(1)
     await scene.call('PATCH', '/groups/g', { paused: true, config: { leaseMs: 60_000 } })
     await client.next('heartbeat', ({ subs }) => subs[0]?.leaseMs === 60_000)
+    const { partitions } = await client.next('revoking')
     await scene.produce(1)
     assert.deepEqual((await client.ack(at(1))).lost, [])
     assert.equal(client.records.length, 1)
     await scene.call('PATCH', '/groups/g', { paused: false })
+    await client.next('assigned', (frame) => frame.partitions[0]?.fence === partitions[0]?.fence)
     assert.deepEqual(pluck(await client.received(2), 'offset'), [0, 1])
   })
 
