@@ -62,7 +62,7 @@ func (r *GroupRecord) Context() context.Context {
 }
 
 // Done acknowledges the record. It fails if a produce From this record is still running, and with ErrLeaseLost after the time
-// limit or the end of the consumer.
+// limit or the end of the consumer. A record whose transaction has not committed comes again instead.
 func (r *GroupRecord) Done() error {
 	return r.lease.Done()
 }

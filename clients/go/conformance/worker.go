@@ -168,18 +168,20 @@ func (w *worker) handle(isBatch bool, records ...*synod.GroupRecord) error {
 	}
 }
 
-func settle(record *synod.GroupRecord, command, delayMs string) error {
+func settle(record *synod.GroupRecord, command, argument string) error {
 	switch {
 	case command == "done":
 		return record.Done()
+	case command == "report":
+		record.Fail(throw(argument))
 	case command == "park":
 		record.Fail(synod.Permanent(errBoom))
 	case command == "fail":
-		record.FailWithDelay(errBoom, milliseconds(delayMs))
-	case delayMs == "":
+		record.FailWithDelay(errBoom, milliseconds(argument))
+	case argument == "":
 		record.Release()
 	default:
-		record.ReleaseWithDelay(milliseconds(delayMs))
+		record.ReleaseWithDelay(milliseconds(argument))
 	}
 	return nil
 }

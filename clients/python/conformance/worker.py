@@ -117,6 +117,11 @@ class Worker:
         match command:
             case "throw":
                 throw(argument)
+            case "report":
+                try:
+                    throw(argument)
+                except Exception as error:
+                    record.fail(error)
             case "block":
                 block(argument)
             case "produce":

@@ -75,6 +75,7 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
       )
     else {
       if (command === 'done') record.done()
+      else if (command === 'report') record.fail(THROWN[argument!]!() as Error)
       else if (command === 'release')
         record.release(argument === undefined ? {} : { delayMs: Number(argument) })
       else record.fail({ delayMs: Number(argument ?? 0), reason: 'boom', park: command === 'park' })

@@ -47,7 +47,7 @@ import { transact, type TransactionRecord } from './transact.ts'
 import { Values } from './values.ts'
 
 export type { AccessOptions } from './access.ts'
-export type { Credit, Failure, GroupMode } from './frames.ts'
+export type { Credit, GroupMode } from './frames.ts'
 export type {
   ConsumeBatchesOptions,
   ConsumeOptions,
@@ -57,7 +57,7 @@ export type {
   WorkOptions,
 } from './groups/consume.ts'
 export { PermanentFailure } from './groups/failure.ts'
-export { LeaseLost, type GroupRecord } from './groups/lease.ts'
+export { LeaseLost, type FailOptions, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
 export type * from './options.ts'
 export { NoResponse, SynodProblem, type Problem } from './problem.ts'
@@ -106,6 +106,7 @@ export interface SynodClient {
   /**
    * Stores up to 1,000 records in any topics, and acknowledges the records in `done`: all of it, or nothing. Resolves with one
    * receipt for each record, in order. Rejects with `delivery-lost` if this worker no longer holds a record of `done`.
+   * Unless a transaction commits, the records of `done` come again, even if their handler returns.
    */
   transact(records: readonly TransactionRecord[], options?: TransactOptions): Promise<readonly Receipt[]>
   /**
@@ -214,7 +215,7 @@ export function createSynodClient(
       const subscribe = (start: object) => subscribeRecords(linked(topic, start), reachability)
       return Table.open({ values: new Values(brokers, topic), subscribe, warn: reachability.warn }, more)
     },
-    transact: async (records, more = {}) => transact(brokers, records, checked(more, OPTIONS.transact)),
+    transact: async (records, more = {}) => transact(brokers, records, more),
     erase: async (topic, keys, more = {}) => erase(brokers, topic, keys, checked(more, OPTIONS.call)),
     async send(request, more = {}) {
       const { method, headers, signal } = request

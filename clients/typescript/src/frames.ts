@@ -126,6 +126,7 @@ export type ServerFrame =
       readonly id: string
       readonly lost: readonly string[]
       readonly leaseMs?: number
+      readonly paused?: boolean
     }
   | { readonly type: 'heartbeat'; readonly subs: readonly GroupTimes[] }
   | { readonly type: 'reset'; readonly lost: number }

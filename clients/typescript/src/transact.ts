@@ -1,7 +1,10 @@
 import type { Brokers } from './brokers.ts'
 import { callJson, drawKey } from './calls.ts'
-import { Lease, type GroupRecord } from './groups/lease.ts'
+import { reasonFor } from './groups/failure.ts'
+import { failed, Lease, RELEASED, type GroupRecord, type Outcome, type Uncommitted } from './groups/lease.ts'
+import { checked, OPTIONS } from './known-options.ts'
 import type { TransactOptions } from './options.ts'
+import { NoResponse, SynodProblem } from './problem.ts'
 import type { Receipt, RecordInput } from './records.ts'
 
 export interface TransactionRecord extends RecordInput {
@@ -16,41 +19,66 @@ interface Settlement {
   readonly done: string[]
 }
 
-/** Among the outputs of a lease, this stands for a transaction. No topic has the name. */
-const TRANSACTION = ''
+const RUNNING: Uncommitted = {
+  outcome: failed({ reason: 'The handler ended before its transaction did. Await `transact`.' }),
+  endedAtMs: Infinity,
+}
 
 export async function transact(
   brokers: Brokers,
   records: readonly TransactionRecord[],
-  { done = [], idempotencyKey = drawKey(), ...options }: TransactOptions,
+  options: TransactOptions,
 ): Promise<readonly Receipt[]> {
-  const inputs = [done].flat().sort((a, b) => a.offset - b.offset)
-  const body = JSON.stringify({ records, settle: settlementsOf(inputs) })
-  const headers = { 'content-type': 'application/json', 'idempotency-key': idempotencyKey }
-  const outputs = inputs.map((input) => (Lease.of(input).outputs ??= new Map()))
-  for (const each of outputs) each.set(TRANSACTION, { request: body, state: 'running' })
-  const request = { method: 'POST', path: '/v1/transactions', headers, body }
-  const { results } = await callJson<{ results: readonly Receipt[] }>(brokers, request, options).finally(
-    () => {
-      for (const each of outputs) each.delete(TRANSACTION)
-    },
-  )
+  const inputs = [options.done ?? []].flat().sort((a, b) => a.offset - b.offset)
+  const leases = inputs.map((input) => Lease.of(input))
+  const mark = (uncommitted: Uncommitted | undefined): void => {
+    for (const lease of leases) lease.uncommitted = uncommitted
+  }
+  mark(RUNNING)
+  const receipts = await send(brokers, records, inputs, options).catch((error: unknown) => {
+    mark({ outcome: outcomeAfter(error), endedAtMs: performance.now() })
+    throw error
+  })
+  mark(undefined)
   // The group knows it already. The worker's broker does not, and would go on counting the records as held.
   for (const input of inputs) input.done()
-  return results
+  return receipts
+}
+
+async function send(
+  brokers: Brokers,
+  records: readonly TransactionRecord[],
+  inputs: readonly GroupRecord[],
+  given: TransactOptions,
+): Promise<readonly Receipt[]> {
+  const { done: _, idempotencyKey = drawKey(), ...options } = checked(given, OPTIONS.transact)
+  const body = JSON.stringify({ records, settle: settlementsOf(inputs) })
+  const headers = { 'content-type': 'application/json', 'idempotency-key': idempotencyKey }
+  const request = { method: 'POST', path: '/v1/transactions', headers, body }
+  return (await callJson<{ results: readonly Receipt[] }>(brokers, request, options)).results
+}
+
+/** An error that would repeat must count as an attempt, or the input would never be parked. */
+function outcomeAfter(error: unknown): Outcome {
+  const isBlameless =
+    error instanceof SynodProblem
+      ? error.code === 'delivery-lost' || error.problem.retryable || error.problem.status >= 500
+      : error instanceof NoResponse
+  return isBlameless ? RELEASED : failed({ reason: reasonFor(error) })
 }
 
 /** One for each delivery, or for each ordered partition. The inputs are sorted by offset. */
 function settlementsOf(inputs: readonly GroupRecord[]): Settlement[] {
   const settlements = new Map<string, Settlement>()
+  const leases = new Set(inputs.map((input) => Lease.of(input)))
   for (const input of inputs) {
-    const { id, group, delivery, fence, outcome, isBehind } = Lease.of(input)
+    const { id, group, delivery, fence, outcome, unfinishedBefore } = Lease.of(input)
     if (outcome !== undefined)
       throw new Error(`Record ${id} is already finished, so a transaction cannot acknowledge it.`)
     const claim = { topic: input.topic, group, delivery: delivery?.token, fence }
     const key = JSON.stringify(claim)
     // The position would pass the earlier records too.
-    if (isBehind && !settlements.has(key))
+    if (unfinishedBefore !== undefined && !leases.has(unfinishedBefore))
       throw new Error(
         `Record ${id} cannot be done yet. Add the earlier records of its partition to the transaction, or finish them first.`,
       )

@@ -16,6 +16,8 @@ type Entry = readonly [name: string, run: GroupCase, mode?: GroupMode]
 const CASES: readonly Entry[] = [
   ['group-frozen', failures.frozen],
   ['group-transact-lost', transactions.lostInput],
+  ['group-transact-unsent', transactions.unsentInput],
+  ['group-transact-forgotten', transactions.forgottenInput],
   ['group-late', failures.late],
   ['group-crash', failures.crash],
   ['group-slow', handlers.slowPartition, 'ordered'],
@@ -33,6 +35,9 @@ const CASES: readonly Entry[] = [
   ['group-operator', members.operator],
   ['group-batches', handlers.batches],
   ['group-transact', transactions.ackedInput],
+  ['group-transact-unconfirmed', transactions.unconfirmedInput],
+  ['group-transact-rejected', transactions.rejectedInput],
+  ['group-pause', members.pause],
   ['group-failed-batch', handlers.failedBatch],
   ['group-postpone', handlers.postpone],
   ['group-loop', handlers.loop],

@@ -80,11 +80,16 @@ export async function reasons(scene: GroupScene): Promise<void> {
     null: /null|nil|None/i,
   }
   const kinds = Object.keys(expected)
-  await scene.create(1, kinds.length, { attemptsMax: 1 })
-  scene.start('work').finishAll((id) => `throw ${kinds[Number(id.slice(2))]}`)
-  await scene.until(({ parked }) => parked === kinds.length)
-  for (const { offset, reason } of await scene.parked())
-    assert.match(reason, Object.values(expected)[offset]!)
+  const endings = [
+    ...kinds.map((kind) => `throw ${kind}` as const),
+    'report cause',
+    'report several',
+  ] as const
+  const patterns = [...Object.values(expected), expected.cause, expected.several]
+  await scene.create(1, endings.length, { attemptsMax: 1 })
+  scene.start('work').finishAll((id) => endings[Number(id.slice(2))])
+  await scene.until(({ parked }) => parked === endings.length)
+  for (const { offset, reason } of await scene.parked()) assert.match(reason, patterns[offset]!)
 }
 
 export async function postpone(scene: GroupScene): Promise<void> {

@@ -137,6 +137,26 @@ export async function operator(scene: GroupScene): Promise<void> {
   await scene.until(({ lag }) => lag === 0)
 }
 
+export async function pause(scene: GroupScene): Promise<void> {
+  // A member's broker reports what the member holds with each heartbeat, and a short lease makes those frequent.
+  await scene.create(1, 1, { attemptsMax: 1, leaseMs: scene.isQueue ? 120_000 : 2 * SHORT_LEASE_MS })
+  const worker = scene.start('work-batch', { concurrency: 1 })
+  assert.equal(await worker.nextBatch(), '0@0:1')
+  // The credit that the partial batch left over brings these to the worker while its handler is busy.
+  const waiting = await scene.produce([{ value: 1 }, { value: 2 }, { value: 3 }])
+  await scene.until(({ leased, members }) => (scene.isQueue ? leased : members[0]?.leased) === 4)
+  await scene.call('PATCH', '', { paused: true })
+  // The libraries trust for a second that the group is not paused.
+  await delay(1_500)
+  worker.tell('0@0', 'return')
+  await scene.until(({ lag, leased, members }) => lag === 3 && leased + (members[0]?.leased ?? 0) === 0)
+  assert.equal(worker.transcript.filter((line) => line.startsWith('< batch')).length, 1)
+
+  await scene.call('PATCH', '', { paused: false })
+  assert.equal(await worker.nextBatch(), waiting.map((id) => `${id}:1`).join(' '))
+  assert.deepEqual({ lost: worker.lost, warnings: worker.warnings }, { lost: [], warnings: [] })
+}
+
 export async function ended(scene: GroupScene): Promise<void> {
   await scene.create(1, 1, { leaseMs: SHORT_LEASE_MS })
   const worker = scene.start('work', { member: 'named' })

@@ -20,6 +20,18 @@ const LONG_LEASE_MS = 120_000
 /** The shortest lease that a group can have. */
 export const SHORT_LEASE_MS = 5_000
 
+const PROBLEM = JSON.stringify({
+  code: 'delivery-lost',
+  status: 409,
+  detail: 'The line has lost the transaction.',
+  hint: '',
+  retryable: false,
+  sideEffects: 'none',
+})
+const DELIVERY_LOST =
+  'HTTP/1.1 409 Conflict\r\nContent-Type: application/problem+json\r\nConnection: close\r\n' +
+  `Content-Length: ${PROBLEM.length}\r\n\r\n${PROBLEM}`
+
 export type GroupCase = (scene: GroupScene) => Promise<void>
 
 type Style = 'work' | 'loop' | 'manual' | 'work-batch' | 'loop-batch'
@@ -40,6 +52,8 @@ interface Line {
   ackCount(): number
   /** The worker gets nothing more on its present connection. */
   holdReplies(): void
+  /** The next transaction gets `delivery-lost` although the worker holds its input: before it reaches the broker, or after its commit. */
+  loseTransaction(part: 'request' | 'response'): void
   cut(): void
   repair(): void
 }
@@ -120,16 +134,25 @@ export class GroupScene {
     const toWorkers: Socket[] = []
     let replies = ''
     let isCut = false
+    let loss: 'request' | 'response' | undefined
     const { hostname: host, port } = new URL(this.urls.at(-1)!)
     const server = createServer({ noDelay: true }, (near) => {
       if (isCut) return void near.destroy()
       const far = connect({ host, port: Number(port), noDelay: true })
-      near
-        .on('error', () => far.destroy())
-        .pipe(far)
-        .on('error', () => near.destroy())
-        .pipe(near)
-      far.on('data', (bytes: Buffer) => (replies += bytes.toString('latin1')))
+      let lost: typeof loss
+      near.on('error', () => far.destroy()).on('end', () => far.end())
+      far.on('error', () => near.destroy()).on('end', () => near.end())
+      near.on('data', (bytes: Buffer) => {
+        if (bytes.includes('POST /v1/transactions ')) [lost, loss] = [loss, undefined]
+        if (lost !== 'request') far.write(bytes)
+        else if (near.writable) near.end(DELIVERY_LOST)
+      })
+      far.on('data', (bytes: Buffer) => {
+        replies += bytes.toString('latin1')
+        if (!near.writable) return
+        if (lost === 'response') near.end(DELIVERY_LOST)
+        else near.write(bytes)
+      })
       sockets.push(near, far)
       toWorkers.push(near)
     })
@@ -139,6 +162,7 @@ export class GroupScene {
       url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
       ackCount: () => replies.split('"type":"acked"').length - 1,
       holdReplies: () => toWorkers.forEach((socket) => socket.cork()),
+      loseTransaction: (part) => void (loss = part),
       cut() {
         isCut = true
         for (const socket of sockets) socket.destroy()
@@ -191,8 +215,8 @@ export class GroupScene {
     )
   }
 
-  createOutput(): Promise<void> {
-    return this.#client.createTopic(`${this.topic}-out`, { partitions: 1 })
+  createOutput(config: { readonly transactions?: boolean } = {}): Promise<void> {
+    return this.#client.createTopic(`${this.topic}-out`, { partitions: 1, config })
   }
 
   /** The keys of the stored outputs. */

@@ -5,7 +5,17 @@ import { within } from '../../support/eventually.ts'
 
 export const PATIENCE_MS = 45_000
 
-type Verb = 'return' | 'throw' | 'done' | 'fail' | 'park' | 'release' | 'block' | 'produce' | 'transact'
+type Verb =
+  | 'return'
+  | 'throw'
+  | 'done'
+  | 'fail'
+  | 'report'
+  | 'park'
+  | 'release'
+  | 'block'
+  | 'produce'
+  | 'transact'
 /** A command without its record. */
 type Command = Verb | `${Verb} ${string}`
 /** Undefined leaves the handler waiting. */

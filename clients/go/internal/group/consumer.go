@@ -19,6 +19,8 @@ const (
 	outageAfter = 5 * time.Second
 	// jobsMax bounds the memory of a loop with manual acks. A broker has the same bound for a queue.
 	jobsMax = 5_000
+	// repeatTimeout is how long a loop with manual acks has to repeat a transaction. No handler's end shows that it has given up.
+	repeatTimeout = 5 * time.Second
 )
 
 var (
@@ -286,13 +288,27 @@ func (c *Consumer) startJobs() {
 	}
 }
 
+// settle gives this outcome to the leases, unless their transaction demands another one.
 func (c *Consumer) settle(leases []*Lease, result outcome) {
+	if open := filter(leases, func(lease *Lease) bool { return lease.uncommitted != nil }); len(open) > 0 && result.verdict == done {
+		c.warnings.uncommitted(open)
+	}
+	for len(leases) > 0 {
+		own, count := leases[0].outcomeFor(result), 1
+		for count < len(leases) && leases[count].outcomeFor(result) == own {
+			count++
+		}
+		c.report(leases[:count], own)
+		// In ordered mode, anything but an ack ends the later records.
+		leases = filter(leases[count:], (*Lease).isRunning)
+	}
+}
+
+func (c *Consumer) report(leases []*Lease, result outcome) {
 	for _, lease := range leases {
 		lease.outcome = result
 	}
-	if len(leases) > 0 {
-		c.mode.report(leases)
-	}
+	c.mode.report(leases)
 }
 
 func (c *Consumer) finish(job *Job) {

@@ -17,6 +17,7 @@ type Frame struct {
 	Delivery   string       `json:"delivery"`
 	Partitions []assignment `json:"partitions"`
 	Reason     string       `json:"reason"`
+	Paused     bool         `json:"paused"`
 	Subs       []times      `json:"subs"`
 	// The caller decodes these three.
 	LostIDs   []string `json:"-"`

@@ -54,6 +54,14 @@ func withinBounds(delay *time.Duration) *int64 {
 	return &roundedUp
 }
 
+// uncommitted is the latest transaction of a record, as long as none has committed.
+type uncommitted struct {
+	// outcome is what the record gets instead of an ack.
+	outcome outcome
+	// endedAt is zero while the transaction runs.
+	endedAt time.Time
+}
+
 // output is a produce from a record.
 type output struct {
 	fingerprint string
@@ -85,8 +93,10 @@ type Lease struct {
 	outputs   map[string]output
 	outcome   outcome
 	isAborted bool
-	// isBehind means, in ordered mode, that an earlier record of the partition is not done.
-	isBehind bool
+	// uncommitted is nil without a transaction, and after a commit.
+	uncommitted *uncommitted
+	// previous is, in ordered mode, the record before this one, until all earlier records of the partition are done.
+	previous *Lease
 }
 
 func newLease(frame *Frame, item Item) *Lease {
@@ -138,7 +148,7 @@ func (l *Lease) Output(topic, fingerprint string, produce func() error) (err err
 		switch earlier, exists := l.outputs[topic]; {
 		case l.isSettled():
 			err = fmt.Errorf("record %s is already finished: produce its output before it is done, failed or released", l.ID)
-		case l.isBehind:
+		case l.previous != nil:
 			// The broker would drop the output of the earlier record, if that came later.
 			err = fmt.Errorf("record %s cannot have an output yet: call Done on the earlier records of its partition first", l.ID)
 		case exists && (!earlier.hasFailed || earlier.fingerprint != fingerprint):
@@ -165,11 +175,37 @@ type Claim struct {
 	Fence    int64  `json:"fence,omitempty"`
 }
 
-// Claim also reports whether an earlier record of an ordered partition is not done.
-func (l *Lease) Claim() (claim Claim, isBehind bool, err error) {
+// BeginTransaction keeps the record from being acknowledged until Committed.
+func (l *Lease) BeginTransaction() {
+	running := outcome{verdict: failed, reason: "The handler ended before its transaction did. Wait for Transact."}
+	l.job.consumer.update(func() { l.uncommitted = &uncommitted{outcome: running} })
+}
+
+// NotCommitted notes that the transaction has failed, or that its outcome is unknown. If the record is to blame, the attempt
+// will count.
+func (l *Lease) NotCommitted(reason string, isBlameless bool) {
+	result := outcome{verdict: failed, reason: reason}
+	if isBlameless {
+		result = outcome{verdict: released}
+	}
+	l.job.consumer.update(func() { l.uncommitted = &uncommitted{result, time.Now()} })
+}
+
+// Committed acknowledges the record. The group knows that already. The worker's broker does not, and would go on counting the
+// record as held.
+func (l *Lease) Committed() {
+	l.job.consumer.update(func() { l.uncommitted = nil })
+	_ = l.Done()
+}
+
+// Claim also returns the nearest earlier record of an ordered partition that is not done, or nil.
+func (l *Lease) Claim() (claim Claim, unfinished *Lease, err error) {
 	c := l.job.consumer
 	c.update(func() {
-		claim, isBehind = Claim{Topic: c.options.Topic, Group: c.options.Group, Fence: l.currentFence}, l.isBehind
+		claim, unfinished = Claim{Topic: c.options.Topic, Group: c.options.Group, Fence: l.currentFence}, l.previous
+		for unfinished != nil && unfinished.outcome.verdict == done {
+			unfinished = unfinished.previous
+		}
 		if l.delivery != nil {
 			claim.Delivery = l.delivery.token
 		}
@@ -177,7 +213,7 @@ func (l *Lease) Claim() (claim Claim, isBehind bool, err error) {
 			err = fmt.Errorf("record %s is already finished, so a transaction cannot acknowledge it", l.ID)
 		}
 	})
-	return claim, isBehind, err
+	return claim, unfinished, err
 }
 
 func (l *Lease) isSettled() bool {
@@ -189,13 +225,29 @@ func (l *Lease) isRunning() bool {
 	return l.job != nil && !l.isSettled() && !l.isAborted
 }
 
+// outcomeFor applies the rule that only a commit acknowledges the input of a transaction. If the record is not the reason why
+// the transaction failed, the handler's error costs it no attempt either.
+func (l *Lease) outcomeFor(result outcome) outcome {
+	if l.uncommitted == nil {
+		return result
+	}
+	if instead := l.uncommitted.outcome; result.verdict == done || (result.verdict == failed && instead.verdict == released) {
+		return instead
+	}
+	return result
+}
+
 // decide takes an explicit outcome. After an abort only an ack counts, because the record is no longer ours to fail.
 func (l *Lease) decide(result outcome) {
-	if l.isSettled() || (l.isAborted && result.verdict != done) {
+	if l.isSettled() || (l.isAborted && (result.verdict != done || l.uncommitted != nil)) {
 		return
 	}
 	c := l.job.consumer
-	c.settle([]*Lease{l}, result)
+	if result.verdict == done {
+		c.settle([]*Lease{l}, result)
+	} else {
+		c.report([]*Lease{l}, result)
+	}
 	if c.options.IsManual {
 		c.finish(l.job)
 	}

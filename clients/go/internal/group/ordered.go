@@ -152,7 +152,9 @@ func (o *ordered) take(due time.Time) []*Lease {
 		o.turns = append(slices.Delete(o.turns, index, index+1), p)
 		leases := o.unbuffer(p, count)
 		for _, lease := range leases {
-			lease.isBehind = len(p.open) > 0
+			if len(p.open) > 0 {
+				lease.previous = p.open[len(p.open)-1]
+			}
 			p.open = append(p.open, lease)
 		}
 		p.handlerCount++
@@ -171,12 +173,12 @@ func (o *ordered) report(leases []*Lease) {
 	if isDone {
 		p.advancedAt = time.Now()
 		// A record that was lost is no longer open, but its work is still worth an ack.
-		if !first.isBehind {
+		if first.previous == nil {
 			p.NextOffset = max(p.NextOffset, first.Offset+1)
 		}
 	}
 	o.flush(p, committed)
-	if isDone && !first.isBehind && first.isAborted && p.state == gone {
+	if isDone && first.previous == nil && first.isAborted && p.state == gone {
 		o.warnings.late(idsOf(leases), errMoved)
 	}
 }
@@ -258,7 +260,7 @@ func (o *ordered) flush(p *partition, committed int64) {
 		o.unbuffer(p, 1)
 	}
 	if len(p.open) > 0 {
-		p.open[0].isBehind = false
+		p.open[0].previous = nil
 	}
 	switch {
 	case !p.isHeld():

@@ -25,6 +25,9 @@ type delivery struct {
 // A record that has waited this much longer than its batch should is waiting for a busy handler.
 const overdue = 500 * time.Millisecond
 
+// After this time, the broker must confirm that the group is not paused before a waiting record starts.
+const fresh = time.Second
+
 // pending is an outcome or an extension that awaits its acked frame.
 type pending struct {
 	ack      request
@@ -49,6 +52,8 @@ type queue struct {
 	// unconfirmed has the oldest request first.
 	unconfirmed []*pending
 	lastID      int
+	// informedAt is when a delivery or an extension last showed whether the group is paused.
+	informedAt time.Time
 }
 
 func newQueue(link *link, warnings *warnings, options Options) *queue {
@@ -77,6 +82,10 @@ func (q *queue) resume() {
 	}
 	// Records that have waited may have used up much of their time limit.
 	q.releaseIdle()
+	q.awaitReplies()
+}
+
+func (q *queue) awaitReplies() {
 	for _, sent := range q.unconfirmed {
 		sent.isAwaited = true
 	}
@@ -110,14 +119,19 @@ func (q *queue) take(due time.Time) []*Lease {
 	if len(q.ready) == 0 || q.isInDoubt() {
 		return nil
 	}
+	count := q.limit
 	// A retried record is a batch of its own, so that it cannot be parked for the fault of another.
 	if at := slices.IndexFunc(q.ready[:min(len(q.ready), q.limit)], func(lease *Lease) bool { return lease.Attempt > 1 }); at >= 0 {
-		return shift(&q.ready, max(1, at))
-	}
-	if len(q.ready) < q.limit && q.ready[0].receivedAt.After(due) {
+		count = max(1, at)
+	} else if len(q.ready) < q.limit && q.ready[0].receivedAt.After(due) {
 		return nil
 	}
-	return shift(&q.ready, q.limit)
+	if time.Since(q.informedAt) >= fresh {
+		q.extend(q.ready[0].delivery)
+		q.awaitReplies()
+		return nil
+	}
+	return shift(&q.ready, count)
 }
 
 // report lets records that are done wait to share the next ack, while their delivery has an ack on its way and other records
@@ -177,6 +191,7 @@ func (q *queue) waitingSince() time.Time {
 }
 
 func (q *queue) add(frame *Frame) {
+	q.informedAt = time.Now()
 	d := q.deliveries[frame.Delivery]
 	if d == nil {
 		d = &delivery{token: frame.Delivery, lease: frame.Lease.duration(), extendedAt: time.Now()}
@@ -266,6 +281,10 @@ func (q *queue) confirm(frame *Frame) {
 			q.warnings.late(idsOf(late), errGone)
 		}
 		return
+	}
+	q.informedAt = time.Now()
+	if frame.Paused {
+		q.releaseIdle()
 	}
 	lost := filter(sent.delivery.unsettled, isLost)
 	for _, lease := range lost {

@@ -40,8 +40,8 @@ func (c *Consumer) checkDeadlines() {
 	for _, job := range slices.Clone(c.running) {
 		if c.link.timeLimit > 0 && time.Since(job.since) >= c.link.timeLimit {
 			c.timeOut(job)
-		} else if c.options.IsManual && !job.Leases[0].isRunning() {
-			c.finish(job)
+		} else if c.options.IsManual {
+			c.checkManual(job)
 		}
 	}
 	if timeout := c.options.StopTimeout; timeout > 0 && c.isStopping() && time.Since(c.stoppedAt) >= timeout {
@@ -53,6 +53,15 @@ func (c *Consumer) checkDeadlines() {
 	if !c.closeBy.IsZero() && time.Until(c.closeBy) <= 0 {
 		c.warnings.unconfirmed()
 		c.end()
+	}
+}
+
+func (c *Consumer) checkManual(job *Job) {
+	if last := job.Leases[0].uncommitted; last != nil && !last.endedAt.IsZero() && time.Since(last.endedAt) >= repeatTimeout {
+		c.settle(job.running(), acknowledged)
+	}
+	if !job.Leases[0].isRunning() {
+		c.finish(job)
 	}
 }
 

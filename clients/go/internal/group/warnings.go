@@ -91,6 +91,10 @@ func (w *warnings) failure(leases []*Lease, reason string, isParked bool) string
 	return fmt.Sprintf("The work on %s failed%s: %s", w.name(idsOf(leases)), how, reason)
 }
 
+func (w *warnings) uncommitted(leases []*Lease) {
+	w.add(fmt.Sprintf("No transaction has committed %s, so the work is not acknowledged and comes again.", w.name(idsOf(leases))))
+}
+
 func (w *warnings) stopped(leases []*Lease, timeout time.Duration) {
 	w.add(fmt.Sprintf("The work on %s did not end within StopTimeout (%s). It was aborted and released.",
 		w.name(idsOf(leases)), seconds(timeout)))

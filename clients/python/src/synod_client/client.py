@@ -185,6 +185,7 @@ class SynodClient(GroupCalls):
         Stores up to 1,000 pairs of a topic and a record, and acknowledges the records in `done`: all of it, or nothing.
         Returns one receipt for each record, in order. Raises `delivery-lost` if this worker no longer holds a record of
         `done`. In ordered mode, those are the next records of their partitions. `idempotency_key` lasts 10 minutes.
+        Unless a transaction commits, the records of `done` come again, even if their handler returns.
         """
         return await transact(self._brokers, records, done, idempotency_key, timeout, tries_max)
 

@@ -22,6 +22,8 @@ const CLOSE_MS = 10_000
 const OUTAGE_MS = 5_000
 /** Bounds the memory of a loop with manual acks. A broker has the same bound for a queue. */
 const JOBS_MAX = 5_000
+/** With manual acks, no handler's end shows that the application has given up on a transaction. It has this long to repeat one. */
+const REPEAT_MS = 5_000
 
 /** What one handler works on: a record or a batch. */
 export interface Job {
@@ -94,11 +96,21 @@ export class Consumer {
     this.settle(job.leases, DONE)
   }
 
-  /** Gives this outcome to the leases that have none. */
+  /** Gives this outcome to the leases that have none, unless their transaction demands another one. */
   settle(leases: readonly Lease[], outcome: Outcome): void {
     this.#pulse()
-    const settled = leases.filter((lease) => lease.isRunning && lease.settle(outcome))
-    if (settled.length > 0) this.#mode?.report(settled, performance.now())
+    const running = leases.filter(({ isRunning }) => isRunning)
+    const uncommitted = running.filter((lease) => lease.replacementOf(outcome) !== undefined)
+    this.#report(
+      running.filter((lease) => lease.replacementOf(outcome) === undefined),
+      outcome,
+    )
+    for (const replacement of new Set(uncommitted.map((lease) => lease.replacementOf(outcome) as Outcome)))
+      this.#report(
+        uncommitted.filter((lease) => lease.replacementOf(outcome) === replacement),
+        replacement,
+      )
+    if (uncommitted.length > 0 && outcome === DONE) this.warnings.uncommitted(uncommitted)
   }
 
   finish(job: Job): void {
@@ -137,10 +149,16 @@ export class Consumer {
 
   readonly #onAbort = (): void => this.stop()
 
-  readonly #report = (leases: readonly Lease[]): void => {
-    this.#mode?.report(leases, performance.now())
-    const job = this.#handlers.isManual ? this.#running.get(leases[0] as Lease) : undefined
+  readonly #decide = (lease: Lease, outcome: Outcome): void => {
+    if (outcome === DONE && lease.uncommitted !== undefined) this.settle([lease], DONE)
+    else this.#report([lease], outcome)
+    const job = this.#handlers.isManual ? this.#running.get(lease) : undefined
     if (job !== undefined) this.finish(job)
+  }
+
+  #report(leases: readonly Lease[], outcome: Outcome): void {
+    const settled = leases.filter((lease) => lease.settle(outcome))
+    if (settled.length > 0) this.#mode?.report(settled, performance.now())
   }
 
   #startNext(): boolean {
@@ -156,7 +174,7 @@ export class Consumer {
       return false
     }
     const first = leases[0] as Lease
-    const records = leases.map((lease) => lease.begin(this.#options.group, this.#link.topicId, this.#report))
+    const records = leases.map((lease) => lease.begin(this.#options.group, this.#link.topicId, this.#decide))
     // The broker counts the time limit of a queue from its delivery.
     const job = { leases, records, sinceMs: first.delivery === undefined ? nowMs : first.receivedAtMs }
     this.#running.set(first, job)
@@ -231,7 +249,7 @@ export class Consumer {
     const { stopTimeoutMs = Infinity } = this.#options
     for (const job of this.#running.values()) {
       if (nowMs >= job.sinceMs + timeoutMs) this.#timeOut(job, timeoutMs)
-      else if (this.#handlers.isManual && !job.leases.some(({ isRunning }) => isRunning)) this.finish(job)
+      else if (this.#handlers.isManual) this.#checkManual(job, nowMs)
     }
     if (nowMs >= (this.#stoppedAtMs ?? Infinity) + stopTimeoutMs && this.#running.size > 0) {
       const running = this.#leases().filter(({ isRunning }) => isRunning)
@@ -243,6 +261,12 @@ export class Consumer {
       return this.#end()
     }
     this.#warnOfWaits(nowMs)
+  }
+
+  #checkManual(job: Job, nowMs: number): void {
+    const lease = job.leases[0] as Lease
+    if (nowMs >= (lease.uncommitted?.endedAtMs ?? Infinity) + REPEAT_MS) this.settle([lease], DONE)
+    if (!lease.isRunning) this.finish(job)
   }
 
   #warnOfWaits(nowMs: number): void {

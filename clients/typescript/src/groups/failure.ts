@@ -11,14 +11,28 @@ const REASON_BYTES_MAX = 200
 const PARTS_MAX = 4
 const SEPARATOR = ' <- '
 
+const FAIL_OPTIONS = new Set(['reason', 'delayMs', 'park'])
+
+/** Reads the argument of `fail`. A `catch` block can pass it anything, and all but its own options is the reason. */
+export function failureOf(given: unknown): Failure {
+  if (given === undefined) return {}
+  const isPlain = typeof given === 'object' && given?.constructor === Object
+  const options: Record<string, unknown> = isPlain ? { ...given } : { reason: given }
+  const others = Object.entries(options).filter(([name]) => !FAIL_OPTIONS.has(name))
+  const { delayMs, reason, park } = options
+  const cause = others.length > 0 ? given : reason
+  return {
+    delayMs: delayMs as number | undefined,
+    reason: cause === undefined || typeof cause === 'string' ? cause : reasonFor(cause),
+    park: park === undefined ? reason instanceof PermanentFailure : park === true,
+  }
+}
+
 /** An ack that the broker rejects would end the subscription. */
 export function failureWithinBounds({ delayMs, reason, park }: Failure): Failure {
   return {
     delayMs: park === true ? undefined : delayWithinBounds(delayMs),
-    reason:
-      reason === undefined
-        ? undefined
-        : cut(typeof reason === 'string' ? reason : reasonFor(reason), REASON_BYTES_MAX),
+    reason: reason === undefined ? undefined : cut(reason, REASON_BYTES_MAX),
     park: park === true ? true : undefined,
   }
 }

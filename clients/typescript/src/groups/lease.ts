@@ -1,6 +1,6 @@
 import type { Failure, RecordsFrame } from '../frames.ts'
 import type { SynodRecord } from '../records.ts'
-import { failureWithinBounds, delayWithinBounds } from './failure.ts'
+import { failureWithinBounds, delayWithinBounds, failureOf } from './failure.ts'
 
 /** A record that a consumer group has leased to this process. Only the first of `done`, `fail` and `release` counts. */
 export interface GroupRecord extends SynodRecord {
@@ -16,12 +16,23 @@ export interface GroupRecord extends SynodRecord {
   readonly signal: AbortSignal
   /** The value exactly as it is stored, or undefined for a tombstone. */
   rawValue(): Uint8Array | undefined
-  /** Acknowledges the record in the background. Throws if a produce `from` this record is still running. */
+  /**
+   * Acknowledges the record in the background. Throws if a produce `from` this record is still running. A record whose
+   * transaction has not committed comes again instead.
+   */
   done(): void
-  /** Counts the attempt. The record is delivered again, or parked after the group's `attemptsMax` or with `park`. */
-  fail(failure?: Failure): void
+  /**
+   * Counts the attempt. The record is delivered again, or parked after the group's `attemptsMax` or with `park`.
+   * An error or a text is the reason, as if the handler had thrown it.
+   */
+  fail(failure?: Error | string | FailOptions): void
   /** Gives the record back without counting the attempt. It is delivered again after `delayMs`: by default 1 s, at most 12 hours. */
   release(options?: { readonly delayMs?: number | undefined }): void
+}
+
+export interface FailOptions extends Omit<Failure, 'reason'> {
+  /** A text, or whatever was thrown. Only 200 bytes are kept. */
+  readonly reason?: unknown
 }
 
 /** The reason of `GroupRecord.signal`. */
@@ -44,6 +55,8 @@ export type Outcome =
 export const DONE: Outcome = { type: 'done' }
 /** For records that the library gives back by itself. */
 export const GIVEN_BACK: Outcome = { type: 'released', delayMs: 0 }
+/** The same, after the broker's default delay. */
+export const RELEASED: Outcome = { type: 'released', delayMs: undefined }
 
 export function failed(failure: Failure): Outcome {
   return { type: 'failed', failure: failureWithinBounds(failure) }
@@ -61,8 +74,16 @@ export interface Delivery {
   isAcking: boolean
 }
 
-/** Receives leases that have just got the same outcome. */
-export type Report = (leases: readonly Lease[]) => void
+/** Receives the outcome that the application gives to one record. */
+export type Decide = (lease: Lease, outcome: Outcome) => void
+
+/** The latest transaction of a record, as long as none has committed. */
+export interface Uncommitted {
+  /** What the record gets instead of an ack. */
+  readonly outcome: Outcome
+  /** Infinity while the transaction runs. */
+  readonly endedAtMs: number
+}
 
 /** The part of a `GroupRecord` that is not data. A signal costs more than all the rest, so it is created on first use. */
 class RecordHandle {
@@ -98,8 +119,9 @@ export class Lease {
     | undefined
   outcome: Outcome | undefined
   isAborted = false
-  /** In ordered mode: an earlier record of the partition is not done. */
-  isBehind = false
+  uncommitted: Uncommitted | undefined
+  /** In ordered mode: the record before this one, until all earlier records of the partition are done. */
+  previous: Lease | undefined
   delivery: Delivery | undefined
   /** In ordered mode: the latest fence of the partition. A reconnect changes it. */
   fence: number | undefined
@@ -137,15 +159,24 @@ export class Lease {
     return this.#hasBegun && this.outcome === undefined && !this.isAborted
   }
 
+  get isBehind(): boolean {
+    return this.previous !== undefined
+  }
+
+  /** In ordered mode: the nearest earlier record that is not done. */
+  get unfinishedBefore(): Lease | undefined {
+    let earlier = this.previous
+    while (earlier?.outcome === DONE) earlier = earlier.previous
+    return earlier
+  }
+
   get signal(): AbortSignal {
     return (this.#abort ??= new AbortController()).signal
   }
 
   /** Creates what the application sees. */
-  begin(group: string, topicId: string, report: Report): GroupRecord {
-    const settle = (outcome: Outcome): void => {
-      if (this.settle(outcome)) report([this])
-    }
+  begin(group: string, topicId: string, decide: Decide): GroupRecord {
+    const settle = (outcome: Outcome): void => decide(this, outcome)
     this.#hasBegun = true
     this.group = group
     return Object.assign(new RecordHandle(this), this.#frame.records[this.#index] as SynodRecord, {
@@ -155,7 +186,7 @@ export class Lease {
       fence: this.#frame.fence,
       rawValue: () => this.#frame.values[this.#index],
       done: () => settle(DONE),
-      fail: (failure = {}) => settle(failed(failure)),
+      fail: (failure) => settle(failed(failureOf(failure))),
       release: ({ delayMs } = {}) => settle({ type: 'released', delayMs: delayWithinBounds(delayMs) }),
     } satisfies Partial<GroupRecord>)
   }
@@ -168,11 +199,20 @@ export class Lease {
     return true
   }
 
+  /**
+   * The outcome that must replace this one, if any. Only a commit acknowledges the input of a transaction. If the record is
+   * not the reason why the transaction failed, the handler's error costs it no attempt either.
+   */
+  replacementOf({ type }: Outcome): Outcome | undefined {
+    const outcome = this.uncommitted?.outcome
+    return type === 'done' || (type === 'failed' && outcome?.type === 'released') ? outcome : undefined
+  }
+
   /** A running output could still fail, or be overtaken by that of the next record. */
   checkOutputs(): void {
     if (this.outputs !== undefined && [...this.outputs.values()].some(({ state }) => state === 'running'))
       throw new Error(
-        `The output of record ${this.id} is not stored yet. Await \`produce\` and \`transact\` before the record is done.`,
+        `The output of record ${this.id} is not stored yet. Await \`produce\` before the record is done.`,
       )
   }
 

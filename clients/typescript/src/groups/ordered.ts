@@ -132,7 +132,10 @@ export class OrderedMode implements Mode {
       if (buffer.length < count && first.receivedAtMs > dueMs && !this.#isFull()) continue
       const leases = this.#unbuffer(partition, count)
       if (this.#turns.delete(partition)) this.#turns.add(partition)
-      for (const lease of leases) lease.isBehind = open.push(lease) > 1
+      for (const lease of leases) {
+        lease.previous = open.at(-1)
+        open.push(lease)
+      }
       partition.handlerCount++
       return leases
     }
@@ -220,7 +223,7 @@ export class OrderedMode implements Mode {
       partition.nextOffset = Math.max(partition.nextOffset, (open.shift() as Lease).offset + 1)
     while (buffer[0] !== undefined && buffer[0].offset < partition.nextOffset) this.#unbuffer(partition, 1)
     const [first] = open
-    if (first !== undefined) first.isBehind = false
+    if (first !== undefined) first.previous = undefined
     if (!isHeld(partition)) return
     const outcome = first?.outcome
     if (first === undefined || outcome === undefined || outcome.type === 'done') {

@@ -1,6 +1,6 @@
 import type { Ack, RecordsFrame, ServerFrame } from '../frames.ts'
 import { SID } from '../socket.ts'
-import { DONE, GIVEN_BACK, Lease, type Delivery, type Outcome } from './lease.ts'
+import { DONE, GIVEN_BACK, Lease, RELEASED, type Delivery, type Outcome } from './lease.ts'
 import type { Link } from './link.ts'
 import type { Intake, Mode } from './mode.ts'
 import type { Warnings } from './warnings.ts'
@@ -8,6 +8,8 @@ import type { Warnings } from './warnings.ts'
 const GONE = 'another worker has got it, its time limit has passed, or an operator has moved it'
 /** A record that has waited this much longer than its batch should is waiting for a busy handler. */
 const OVERDUE_MS = 500
+/** After this time, the broker must confirm that the group is not paused before a waiting record starts. */
+const FRESH_MS = 1_000
 
 /** An outcome, or without leases an extension. */
 interface Request {
@@ -35,6 +37,9 @@ export class QueueMode implements Mode {
   #lastId = 0
   /** Nothing starts until the requests up to this id are confirmed. */
   #awaitedId = 0
+  #tickedAtMs = 0
+  /** When a delivery or an extension last showed whether the group is paused. */
+  #informedAtMs = 0
 
   constructor(link: Link, warnings: Warnings, { limit, waitMs }: Intake) {
     this.#link = link
@@ -69,6 +74,7 @@ export class QueueMode implements Mode {
 
   /** Does not wait for earlier replies, which a busy process may not have read yet. */
   tick(nowMs: number): void {
+    this.#tickedAtMs = nowMs
     if (!this.#link.isSubscribed) return
     this.#ackAllDone(nowMs)
     // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
@@ -89,10 +95,12 @@ export class QueueMode implements Mode {
     if (first === undefined || this.#isInDoubt()) return undefined
     // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
     const retryAt = this.#limit === 1 ? -1 : this.#ready.findIndex(({ attempt }) => attempt > 1)
-    if (retryAt >= 0) return this.#ready.splice(0, Math.min(Math.max(1, retryAt), this.#limit))
-    return this.#ready.length >= this.#limit || first.receivedAtMs <= dueMs
-      ? this.#ready.splice(0, this.#limit)
-      : undefined
+    if (retryAt < 0 && this.#ready.length < this.#limit && first.receivedAtMs > dueMs) return undefined
+    if (this.#tickedAtMs < this.#informedAtMs + FRESH_MS)
+      return this.#ready.splice(0, retryAt < 0 ? this.#limit : Math.min(Math.max(1, retryAt), this.#limit))
+    this.#extend(first.delivery as Delivery, this.#tickedAtMs)
+    this.#awaitedId = this.#lastId
+    return undefined
   }
 
   /** While a delivery has an ack on its way and other records in progress, those that are done wait to share the next ack. */
@@ -123,6 +131,7 @@ export class QueueMode implements Mode {
 
   #receive(frame: RecordsFrame, nowMs: number): void {
     const { delivery: token = '', leaseMs = 0 } = frame
+    this.#informedAtMs = nowMs
     const delivery = this.#deliveries.get(token) ?? {
       token,
       unsettled: new Set(),
@@ -141,8 +150,7 @@ export class QueueMode implements Mode {
       }
       this.#attach(lease, delivery)
       if (lease.attempt > 1 && this.#withdrawDone(lease, nowMs)) this.#settle([lease], DONE, nowMs)
-      else if (earlier !== undefined && earlier.outcome === undefined)
-        this.#settle([lease], { type: 'released', delayMs: undefined }, nowMs)
+      else if (earlier !== undefined && earlier.outcome === undefined) this.#settle([lease], RELEASED, nowMs)
       else {
         this.#held.set(lease.id, lease)
         this.#ready.push(lease)
@@ -194,7 +202,7 @@ export class QueueMode implements Mode {
     this.#link.send({ type: 'ack', id: String(id), sid: SID, ...ack })
   }
 
-  #confirm({ id, lost, leaseMs }: Extract<ServerFrame, { type: 'acked' }>, nowMs: number): void {
+  #confirm({ id, lost, leaseMs, paused }: Extract<ServerFrame, { type: 'acked' }>, nowMs: number): void {
     const request = this.#unconfirmed.get(Number(id))
     if (request === undefined) return
     this.#unconfirmed.delete(Number(id))
@@ -202,6 +210,8 @@ export class QueueMode implements Mode {
     delivery.isAcking = false
     this.#ackDone(delivery, nowMs)
     if (leaseMs !== undefined) delivery.leaseMs = leaseMs
+    if (ack.extend === true) this.#informedAtMs = nowMs
+    if (paused === true) this.releaseIdle(nowMs)
     if (lost.length === 0) return
     const ids = new Set(lost)
     if (ack.extend !== true) {

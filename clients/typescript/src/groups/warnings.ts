@@ -57,6 +57,12 @@ export class Warnings {
     this.#warn(`The work on ${this.#name(leases)} failed${isParked ? ' permanently' : attempt}: ${reason}`)
   }
 
+  uncommitted(leases: readonly Lease[]): void {
+    this.#warn(
+      `No transaction has committed ${this.#name(leases)}, so the work is not acknowledged and comes again.`,
+    )
+  }
+
   stopped(leases: readonly Lease[], stopTimeoutMs: number): void {
     this.#warn(
       `The work on ${this.#name(leases)} did not end within stopTimeoutMs (${seconds(stopTimeoutMs)}). It was aborted and released.`,

@@ -1,6 +1,7 @@
 """Hands the records of a group to a loop or a worker, and keeps the time: extensions, time limits and the end."""
 
 import asyncio
+import itertools
 import math
 import threading
 import time
@@ -25,6 +26,8 @@ _OUTAGE = 5.0
 """A failover takes less, and stays quiet."""
 _JOBS_MAX = 5_000
 """Bounds the memory of a loop with manual acks. A broker has the same bound for a queue."""
+_REPEAT_TIMEOUT = 5.0
+"""With manual acks, no handler's end shows that the application has given up on a transaction. It has this long to repeat one."""
 _LOOP_ENDED = failed("The loop ended with an error or a break before the record was done.", delay=0)
 
 
@@ -120,11 +123,13 @@ class Consumer:
         self.settle(job.leases, DONE)
 
     def settle(self, leases: Sequence[Lease], outcome: Outcome) -> None:
-        """Gives this outcome to the leases that have none."""
-        now = self.pulse()
-        settled = [lease for lease in leases if lease.is_running and lease.settle(outcome)]
-        if settled and self._mode is not None:
-            self._mode.report(settled, now)
+        """Gives this outcome to the leases that have none, unless their transaction demands another one."""
+        self.pulse()
+        running = [lease for lease in leases if lease.is_running]
+        for each, alike in itertools.groupby(running, lambda lease: lease.outcome_for(outcome)):
+            self._report(list(alike), each)
+        if outcome is DONE and (uncommitted := [lease for lease in running if lease.uncommitted]):
+            self.warnings.uncommitted(uncommitted)
 
     def finish(self, job: Job) -> None:
         if self._running.pop(job.leases[0], None) is not None and self._mode is not None:
@@ -189,10 +194,18 @@ class Consumer:
         """The application has called `done`, `fail` or `release`."""
         if threading.get_ident() != self._thread:
             self._loop.call_soon_threadsafe(self._on_outcome, lease, outcome)
-        elif lease.settle(outcome) and self._mode is not None:
-            self._mode.report([lease], self.pulse())
-            if self.intake.is_manual and (job := self._running.get(lease)) is not None:
-                self.finish(job)
+            return
+        if outcome is DONE and lease.uncommitted:
+            self.settle([lease], DONE)
+        else:
+            self._report([lease], outcome)
+        if self.intake.is_manual and (job := self._running.get(lease)) is not None:
+            self.finish(job)
+
+    def _report(self, leases: Sequence[Lease], outcome: Outcome) -> None:
+        settled = [lease for lease in leases if lease.settle(outcome)]
+        if settled and self._mode is not None:
+            self._mode.report(settled, self.pulse())
 
     def _on_frame(self, frame: RecordsFrame | OtherFrame, is_current_again: bool) -> None:
         now = self._listened_at = self.pulse()
@@ -255,8 +268,12 @@ class Consumer:
                 if running := job.running:
                     self.warnings.failed(running, reason)
                 self._cut(job, failed(reason), "its time limit has passed")
-            elif self.intake.is_manual and not job.running:
-                self.finish(job)
+            elif self.intake.is_manual:
+                uncommitted = job.leases[0].uncommitted
+                if uncommitted and now >= uncommitted.ended_at + _REPEAT_TIMEOUT:
+                    self.settle(job.leases, DONE)
+                if not job.running:
+                    self.finish(job)
         if stop_timeout is not None and now >= self._stopped_at + stop_timeout:
             if running := [lease for lease in self._leases() if lease.is_running]:
                 self.warnings.stopped(running, stop_timeout)

@@ -42,6 +42,16 @@ GIVEN_BACK = released(0)
 """For records that the library gives back by itself."""
 
 
+@dataclass(frozen=True, slots=True)
+class Uncommitted:
+    """The latest transaction of a record, as long as none has committed."""
+
+    outcome: Outcome
+    """What the record gets instead of an ack."""
+    ended_at: float
+    """Infinite while the transaction runs."""
+
+
 @dataclass(slots=True)
 class Output:
     payload: object
@@ -69,8 +79,9 @@ class Lease:
         """The produces from this record, by topic."""
         self.outcome: Outcome | None = None
         self.has_begun = False
-        self.is_behind = False
-        """In ordered mode: an earlier record of the partition is not done."""
+        self.uncommitted: Uncommitted | None = None
+        self.previous: Lease | None = None
+        """In ordered mode: the record before this one, until all earlier records of the partition are done."""
         self.lost = asyncio.Event()
         self.on_abort: Callable[[str], None] | None = None
 
@@ -82,6 +93,28 @@ class Lease:
     def is_running(self) -> bool:
         """The application has the record, and may still be working on it."""
         return self.has_begun and self.outcome is None and not self.is_aborted
+
+    @property
+    def is_behind(self) -> bool:
+        return self.previous is not None
+
+    @property
+    def unfinished_before(self) -> "Lease | None":
+        """In ordered mode: the nearest earlier record that is not done."""
+        earlier = self.previous
+        while earlier is not None and earlier.outcome is DONE:
+            earlier = earlier.previous
+        return earlier
+
+    def outcome_for(self, outcome: Outcome) -> Outcome:
+        """
+        Only a commit acknowledges the input of a transaction. If the record is not the reason why the transaction failed,
+        the handler's error costs it no attempt either.
+        """
+        if self.uncommitted is None:
+            return outcome
+        instead = self.uncommitted.outcome
+        return instead if outcome is DONE or (outcome.type, instead.type) == ("failed", "released") else outcome
 
     def settle(self, outcome: Outcome) -> bool:
         """Returns whether the outcome counts. After an abort only `done` does, because the record is no longer ours to fail."""

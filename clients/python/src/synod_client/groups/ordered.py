@@ -136,7 +136,7 @@ class OrderedMode:
             self._turns.move_to_end(partition.index)
             leases = self._unbuffer(partition, count)
             for lease in leases:
-                lease.is_behind = bool(partition.open)
+                lease.previous = partition.open[-1] if partition.open else None
                 partition.open.append(lease)
             partition.handler_count += 1
             return leases
@@ -218,7 +218,7 @@ class OrderedMode:
         while partition.buffer and partition.buffer[0].offset < partition.next_offset:
             self._unbuffer(partition, 1)
         if opened:
-            opened[0].is_behind = False
+            opened[0].previous = None
         if not partition.is_held:
             return
         if not opened or (outcome := opened[0].outcome) is None:

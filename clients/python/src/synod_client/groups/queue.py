@@ -13,6 +13,8 @@ from .warnings import Warnings
 
 _OVERDUE = 0.5
 """A record that has waited this much longer than its batch should is waiting for a busy handler."""
+_FRESH = 1.0
+"""After this time, the broker must confirm that the group is not paused before a waiting record starts."""
 _GONE = "another worker has got it, its time limit has passed, or an operator has moved it"
 
 
@@ -58,6 +60,9 @@ class QueueMode:
         self._last_id = 0
         self._awaited_id = 0
         """Nothing starts until the requests up to this id are confirmed."""
+        self._ticked_at = 0.0
+        self._informed_at = 0.0
+        """When a delivery or an extension last showed whether the group is paused."""
 
     @property
     def waiting_since(self) -> float | None:
@@ -88,6 +93,7 @@ class QueueMode:
 
     def tick(self, now: float) -> None:
         """Does not wait for earlier replies, which a busy process may not have read yet."""
+        self._ticked_at = now
         self._ack_all_done(now)
         # The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
         time_limit = self._link.time_limit
@@ -109,6 +115,10 @@ class QueueMode:
         # A retried record is a batch of its own, so that it cannot be parked for the fault of another.
         retry_at = next((at for at, lease in enumerate(ready[: self._limit]) if lease.attempt > 1), None)
         if retry_at is None and len(ready) < self._limit and ready[0].received_at > due:
+            return []
+        if self._ticked_at >= self._informed_at + _FRESH:
+            self._extend(ready[0].delivery, self._ticked_at)
+            self._awaited_id = self._last_id
             return []
         leases = ready[: self._limit if retry_at is None else max(1, retry_at)]
         del ready[: len(leases)]
@@ -142,6 +152,7 @@ class QueueMode:
         self.finish(idle)
 
     def _receive(self, frame: RecordsFrame, now: float) -> None:
+        self._informed_at = now
         for lease in leases_of(frame, now):
             earlier = self._held.get(lease.id)
             if earlier is not None and earlier.outcome is not None:
@@ -196,6 +207,10 @@ class QueueMode:
     def _confirm(self, acked: Mapping[str, Any], now: float) -> None:
         if (request := self._unconfirmed.pop(int(acked["id"]), None)) is None:
             return
+        if "extend" in request.ack:
+            self._informed_at = now
+        if acked.get("paused"):
+            self.release_idle(now)
         lost = set(acked["lost"])
         if late := [lease.id for lease in request.done if lease.id in lost]:
             self._warnings.late(late, _GONE)

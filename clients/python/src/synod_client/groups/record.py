@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, fields
 from typing import Self
 
 from ..records import Record
+from .failure import is_permanent
 from .lease import DONE, Lease, Outcome, failed, released
 
 _RECORD_FIELDS = [each.name for each in fields(Record)]
@@ -57,16 +58,21 @@ class GroupRecord(Record):
         return self._lease.record.value
 
     def done(self) -> None:
-        """Acknowledges the record. Raises RuntimeError if a produce from this record is still running."""
+        """
+        Acknowledges the record. Raises RuntimeError if a produce from this record is still running. A record whose
+        transaction has not committed comes again instead.
+        """
         self._settle(self._lease, DONE)
 
     def fail(
-        self, *, reason: str | BaseException | None = None, delay: float | None = None, park: bool = False
+        self, reason: str | BaseException | None = None, *, delay: float | None = None, park: bool = False
     ) -> None:
         """
         Counts the attempt. The record is delivered again after `delay` seconds (at most 12 hours; default: the group's
-        backoff), or parked after the group's `attemptsMax` or with `park`. `reason` is cut to 200 bytes.
+        backoff), or parked after the group's `attemptsMax` or with `park`. `reason` is cut to 200 bytes. An exception
+        counts as if the handler had raised it.
         """
+        park = park or (isinstance(reason, BaseException) and is_permanent(reason))
         self._settle(self._lease, failed(reason, delay, park))
 
     def release(self, *, delay: float | None = None) -> None:

@@ -62,6 +62,12 @@ class Warnings:
         how = " permanently" if is_parked else attempt
         log.warning("The work on %s failed%s: %s", self._name(leases), how, reason, exc_info=error)
 
+    def uncommitted(self, leases: Sequence[Lease]) -> None:
+        log.warning(
+            "No transaction has committed %s, so the work is not acknowledged and comes again.",
+            self._name(leases),
+        )
+
     def stopped(self, leases: Sequence[Lease], stop_timeout: float) -> None:
         log.warning(
             "The work on %s did not end within stop_timeout (%s). It was aborted and released.",

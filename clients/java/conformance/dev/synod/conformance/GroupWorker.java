@@ -126,7 +126,7 @@ final class GroupWorker {
         case "return" -> {
           return;
         }
-        case "throw" -> raise(argument == null ? "plain" : argument);
+        case "throw" -> throw errorOf(argument == null ? "plain" : argument);
         case "block" -> block(durationOf(argument));
         case "produce" -> System.out.println("output " + idOf(record) + " " + produce(record));
         case "transact" -> {
@@ -134,7 +134,7 @@ final class GroupWorker {
           System.out.println("output " + idOf(record) + " " + transact(done));
         }
         default -> {
-          settle(record, words[0], durationOf(argument));
+          settle(record, words[0], argument);
           if (!isBatch) {
             return;
           }
@@ -143,18 +143,19 @@ final class GroupWorker {
     }
   }
 
-  private static void settle(GroupRecord record, String command, Duration delay) {
+  private static void settle(GroupRecord record, String command, String argument) {
     switch (command) {
       case "done" -> record.done();
-      case "release" -> record.release(delay);
+      case "release" -> record.release(durationOf(argument));
       case "park" -> record.park("boom");
-      default -> record.fail("boom", delay == null ? Duration.ZERO : delay);
+      case "report" -> record.fail(errorOf(argument));
+      default -> record.fail("boom", argument == null ? Duration.ZERO : durationOf(argument));
     }
   }
 
-  private static void raise(String kind) {
+  private static RuntimeException errorOf(String kind) {
     RuntimeException boom = new IllegalStateException("boom");
-    throw switch (kind) {
+    return switch (kind) {
       case "permanent" -> new PermanentFailure("boom");
       case "cause" -> new RuntimeException("outer " + "x".repeat(300), boom);
       case "several" -> {

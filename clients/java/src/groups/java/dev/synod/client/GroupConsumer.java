@@ -3,8 +3,11 @@ package dev.synod.client;
 import dev.synod.client.ConsumerMode.Intake;
 import dev.synod.client.Frames.Frame;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -30,6 +33,9 @@ final class GroupConsumer {
 
   /** Bounds the memory of a loop with manual acks. A broker has the same bound for a queue. */
   private static final int JOBS_MAX = 5_000;
+
+  /** With manual acks, no handler's end shows that the application has given up on a transaction. It has this long to repeat one. */
+  private static final long REPEAT_MS = 5_000;
 
   final Group group;
   final Warnings warnings;
@@ -112,7 +118,9 @@ final class GroupConsumer {
   /** An outcome that the application gives to one record. */
   synchronized void settle(Lease lease, Outcome outcome) {
     long nowMs = pulse();
-    if (lease.settle(outcome)) {
+    if (outcome == Outcome.DONE && lease.uncommitted != null) {
+      settleRunning(List.of(lease), outcome, nowMs);
+    } else if (lease.settle(outcome)) {
       mode.report(List.of(lease), nowMs);
     }
     if (intake.isManual()) {
@@ -128,13 +136,12 @@ final class GroupConsumer {
 
   /** Gives this outcome to the job's records that have none and were not aborted, and returns them. */
   synchronized List<Lease> settleRest(Job job, Outcome outcome) {
-    long nowMs = pulse();
-    List<Lease> rest = job.running();
-    if (!rest.isEmpty()) {
-      rest.forEach(lease -> lease.settle(outcome));
-      mode.report(rest, nowMs);
-    }
-    return rest;
+    return settleRunning(job.leases, outcome, pulse());
+  }
+
+  /** Notes what the input of a transaction gets instead of an ack. After a commit, that is null. */
+  synchronized void markTransaction(Lease lease, Outcome instead, boolean hasEnded) {
+    lease.uncommitted = instead == null ? null : new Lease.Uncommitted(instead, hasEnded ? clockMs.getAsLong() : null);
   }
 
   synchronized void finish(Job job) {
@@ -189,6 +196,25 @@ final class GroupConsumer {
     if (!isFailureReported) {
       throwFailure();
     }
+  }
+
+  /** The transaction of a record can demand another outcome than the given one. */
+  private List<Lease> settleRunning(List<Lease> leases, Outcome outcome, long nowMs) {
+    List<Lease> rest = leases.stream().filter(Lease::isRunning).toList();
+    Map<Outcome, List<Lease>> shares = new LinkedHashMap<>();
+    rest.forEach(lease -> shares.computeIfAbsent(lease.outcomeFor(outcome), each -> new ArrayList<>()).add(lease));
+    shares.forEach(
+        (own, share) -> {
+          share.removeIf(lease -> !lease.settle(own));
+          if (!share.isEmpty()) {
+            mode.report(share, nowMs);
+          }
+        });
+    List<Lease> uncommitted = rest.stream().filter(lease -> lease.uncommitted != null).toList();
+    if (outcome == Outcome.DONE && !uncommitted.isEmpty()) {
+      warnings.uncommitted(uncommitted);
+    }
+    return rest;
   }
 
   private void run() {
@@ -306,8 +332,8 @@ final class GroupConsumer {
     for (Job job : List.copyOf(running)) {
       if (nowMs - job.sinceMs >= link.timeoutMs()) {
         timeOut(job);
-      } else if (intake.isManual() && !job.leases.get(0).isRunning()) {
-        finish(job);
+      } else if (intake.isManual()) {
+        checkManual(job, nowMs);
       }
     }
     Duration stopTimeout = group.stopTimeout();
@@ -321,6 +347,16 @@ final class GroupConsumer {
     if (closeByMs != null && nowMs >= closeByMs) {
       warnings.unconfirmed();
       hasEnded = true;
+    }
+  }
+
+  private void checkManual(Job job, long nowMs) {
+    Lease.Uncommitted uncommitted = job.leases.get(0).uncommitted;
+    if (uncommitted != null && uncommitted.endedAtMs() != null && nowMs - uncommitted.endedAtMs() >= REPEAT_MS) {
+      settleRest(job, Outcome.DONE);
+    }
+    if (!job.leases.get(0).isRunning()) {
+      finish(job);
     }
   }
 

@@ -85,7 +85,7 @@ public final class GroupRecord {
   }
 
   /**
-   * Acknowledges the record in the background.
+   * Acknowledges the record in the background. A record whose transaction has not committed comes again instead.
    *
    * @throws IllegalStateException if a produce from this record is still running
    */
@@ -105,6 +105,17 @@ public final class GroupRecord {
   /** The same, with the time until the next attempt, at most 12 hours. */
   public void fail(String reason, Duration delay) {
     consumer.settle(lease, Outcome.failed(reason, delay));
+  }
+
+  /** The same as if the handler had thrown this: the reason names its causes, and a {@link PermanentFailure} parks the record. */
+  public void fail(Throwable cause) {
+    fail(cause, null);
+  }
+
+  /** The same, with the time until the next attempt, at most 12 hours. */
+  public void fail(Throwable cause, Duration delay) {
+    String reason = Reasons.of(cause);
+    consumer.settle(lease, PermanentFailure.is(cause) ? Outcome.parked(reason) : Outcome.failed(reason, delay));
   }
 
   /** Parks the record at once, because another attempt cannot succeed. */

@@ -35,8 +35,11 @@ final class Lease {
 
   Outcome outcome;
 
-  /** In ordered mode: an earlier record of the partition is not done. */
-  boolean isBehind;
+  /** Null without a transaction, and after a commit. */
+  Uncommitted uncommitted;
+
+  /** In ordered mode: the record before this one, until all earlier records of the partition are done. */
+  Lease previous;
 
   /** Null in ordered mode. */
   QueueMode.Delivery delivery;
@@ -56,6 +59,14 @@ final class Lease {
     STORED,
     FAILED
   }
+
+  /**
+   * The latest transaction of a record, as long as none has committed.
+   *
+   * @param outcome what the record gets instead of an ack
+   * @param endedAtMs null while the transaction runs
+   */
+  record Uncommitted(Outcome outcome, Long endedAtMs) {}
 
   private record Output(ByteString digest, OutputState state) {}
 
@@ -101,6 +112,30 @@ final class Lease {
 
   boolean isDone() {
     return outcome == Outcome.DONE;
+  }
+
+  boolean isBehind() {
+    return previous != null;
+  }
+
+  /** In ordered mode: the nearest earlier record that is not done, or null. */
+  Lease unfinishedBefore() {
+    Lease earlier = previous;
+    while (earlier != null && earlier.isDone()) {
+      earlier = earlier.previous;
+    }
+    return earlier;
+  }
+
+  /**
+   * Only a commit acknowledges the input of a transaction. If the record is not the reason why the transaction failed, the handler's
+   * exception costs it no attempt either.
+   */
+  Outcome outcomeFor(Outcome given) {
+    if (uncommitted == null || given.kind() == Outcome.Kind.RELEASED) {
+      return given;
+    }
+    return given == Outcome.DONE || uncommitted.outcome.kind() == Outcome.Kind.RELEASED ? uncommitted.outcome : given;
   }
 
   boolean isAborted() {
@@ -153,7 +188,7 @@ final class Lease {
       throw new IllegalStateException("Record " + id + " is already finished. Produce its output before it is done, failed or released.");
     }
     // The broker would drop the output of the earlier record, if that came later.
-    if (isBehind) {
+    if (isBehind()) {
       throw new IllegalStateException(
           "Record " + id + " cannot have an output yet. Call done on the earlier records of its partition first.");
     }

@@ -166,7 +166,7 @@ final class OrderedMode implements ConsumerMode {
         turns.add(partition);
       }
       for (Lease lease : leases) {
-        lease.isBehind = !partition.open.isEmpty();
+        lease.previous = partition.open.peekLast();
         partition.open.add(lease);
       }
       partition.handlerCount++;
@@ -184,7 +184,7 @@ final class OrderedMode implements ConsumerMode {
     }
     long committedOffset = partition.nextOffset;
     // A record that was lost is no longer open, but its work is still worth an ack.
-    boolean isNext = first.isDone() && !first.isBehind;
+    boolean isNext = first.isDone() && !first.isBehind();
     if (isNext) {
       partition.nextOffset = Math.max(partition.nextOffset, first.offset() + 1);
     }
@@ -282,7 +282,7 @@ final class OrderedMode implements ConsumerMode {
     }
     Lease first = open.peek();
     if (first != null) {
-      first.isBehind = false;
+      first.previous = null;
     }
     if (!partition.isHeld()) {
       return;

@@ -21,6 +21,9 @@ final class QueueMode implements ConsumerMode {
   /** A record that has waited this much longer than its batch should is waiting for a busy handler. */
   private static final long OVERDUE_MS = 500;
 
+  /** After this time, the broker must confirm that the group is not paused before a waiting record starts. */
+  private static final long FRESH_MS = 1_000;
+
   private final GroupLink link;
   private final Warnings warnings;
   private final Intake intake;
@@ -39,6 +42,9 @@ final class QueueMode implements ConsumerMode {
 
   /** Nothing starts until the requests up to this id are confirmed. */
   private long awaitedId;
+
+  /** When a delivery or an extension last showed whether the group is paused. */
+  private long informedAtMs;
 
   /** Records that share one lease. */
   static final class Delivery {
@@ -129,6 +135,11 @@ final class QueueMode implements ConsumerMode {
     if (freshCount == ready.size() && freshCount < intake.limit() && overdueMs(nowMs) < 0) {
       return List.of();
     }
+    if (nowMs - informedAtMs >= FRESH_MS) {
+      extend(ready.element().delivery, nowMs);
+      awaitedId = lastId;
+      return List.of();
+    }
     List<Lease> leases = new ArrayList<>();
     while (leases.size() < Math.max(1, freshCount)) {
       leases.add(ready.remove());
@@ -166,6 +177,7 @@ final class QueueMode implements ConsumerMode {
   }
 
   private void receive(Frame frame, long nowMs) {
+    informedAtMs = nowMs;
     String token = frame.header().get("delivery").getAsString();
     Delivery delivery = deliveries.getOrDefault(token, new Delivery(token, frame.header().get("leaseMs").getAsLong(), nowMs));
     for (Lease lease : Lease.allOf(frame, nowMs)) {
@@ -262,6 +274,12 @@ final class QueueMode implements ConsumerMode {
     ackDone(request.delivery, nowMs);
     if (acked.has("leaseMs")) {
       request.delivery.leaseMs = acked.get("leaseMs").getAsLong();
+    }
+    if (request.isExtension()) {
+      informedAtMs = nowMs;
+    }
+    if (acked.has("paused")) {
+      releaseIdle(nowMs);
     }
     Set<String> lost = new HashSet<>();
     acked.getAsJsonArray("lost").forEach(id -> lost.add(id.getAsString()));

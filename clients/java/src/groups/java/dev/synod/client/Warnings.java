@@ -64,6 +64,10 @@ final class Warnings {
     Log.warn(failure(leases, outcome.reason(), outcome.kind() == Outcome.Kind.PARKED), thrown);
   }
 
+  void uncommitted(List<Lease> leases) {
+    warn("No transaction has committed " + name(leases) + ", so the work is not acknowledged and comes again.");
+  }
+
   void stopped(List<Lease> leases, long stopTimeoutMs) {
     warn("The work on " + name(leases) + " did not end within stopTimeout (" + seconds(stopTimeoutMs) + "). It was aborted and released.");
   }
