@@ -73,7 +73,7 @@ const skipped = new Map<Subject, string>()
 function report(subject: Subject, result: CaseResult): void {
   results.set(subject, [...(results.get(subject) ?? []), result])
   const outcome = result.isPassed ? `passed (${Math.round(result.tookMs)} ms)` : `FAILED: ${result.detail}`
-  console.log(`${subject.padEnd(12)}${result.name.padEnd(20)}${outcome}`)
+  console.log(`${subject.padEnd(12)}${result.name.padEnd(28)}${outcome}`)
 }
 
 /** Installers need NODE_EXTRA_CA_CERTS. The cases stay on loopback, and Node 20 starts twice as fast without it. */
