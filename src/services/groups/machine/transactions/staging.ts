@@ -137,7 +137,7 @@ export class Staging {
 
   /**
    * Until the marker, only the transaction decides about its records. So a worker that gives up cannot pass them on yet. Its
-   * delivery remembers that, or the records would stay leased to nobody after an abort.
+   * delivery remembers that, or the records would wait for the end of their lease after an abort.
    */
   withoutStaged(command: SettleCommand): SettleCommand {
     const staged = this.#state.staged.get(command.delivery)
