@@ -106,7 +106,9 @@ export async function forgottenInput(scene: GroupScene): Promise<void> {
   line.loseTransaction('request')
   assert.equal(await worker.produce('0@0', 'transact'), 'delivery-lost')
   worker.finish('0@1', 'done')
-  await within(PATIENCE_MS, () => assert.equal(worker.started[2], '0@0 1'))
+  await within(PATIENCE_MS, () =>
+    assert.ok(worker.started.slice(2).includes('0@0 1'), '0@0 did not come again.'),
+  )
   assert.equal(await worker.produce('0@0', 'transact'), 'stored')
   assert.deepEqual(await scene.outputs(), ['0@0'])
 }

@@ -68,12 +68,15 @@ func TestARecordThatComesBackDoesNotRunAgain(t *testing.T) {
 
 func TestABatchIsAbortedOnlyWithItsLastRecord(t *testing.T) {
 	playWith(t, "queue", Options{Limit: 5, Wait: time.Second}, func(s *script) {
+		s.pass(time.Second)
+		// The batch has waited, so it starts only when the broker has confirmed that the group is not paused.
 		s.hasStarted("")
+		s.receive(Frame{Type: "acked", ID: "1"})
 		s.pass(leaseTime * 2 / 3)
-		s.receive(Frame{Type: "acked", ID: "1", LostIDs: []string{"0@0"}})
+		s.receive(Frame{Type: "acked", ID: "2", LostIDs: []string{"0@0"}})
 		s.hasStarted("0+1")
 		s.same(errors.Is(context.Cause(s.lease(0).Context), ErrLeaseLost), true)
-		s.receive(Frame{Type: "acked", ID: "2", LostIDs: []string{"0@1"}})
+		s.receive(Frame{Type: "acked", ID: "3", LostIDs: []string{"0@1"}})
 		s.hasStarted("0+1 lost")
 	})
 }

@@ -114,7 +114,8 @@ class Lease:
         if self.uncommitted is None:
             return outcome
         instead = self.uncommitted.outcome
-        return instead if outcome is DONE or (outcome.type, instead.type) == ("failed", "released") else outcome
+        is_replaced = outcome is DONE or (outcome.type, instead.type) == ("failed", "released")
+        return instead if is_replaced else outcome
 
     def settle(self, outcome: Outcome) -> bool:
         """Returns whether the outcome counts. After an abort only `done` does, because the record is no longer ours to fail."""
